@@ -4,18 +4,17 @@ from __future__ import annotations
 
 import math
 import re
+from bisect import bisect_left
 from collections import defaultdict
 from dataclasses import dataclass, field
 from itertools import zip_longest
+from typing import NamedTuple
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import commands_of
 
 TYPED = re.compile(r"set k\d+ 1")
-
-TYPED_QUICKLY = re.compile(r"set k9\d{3} 1")
-"""Values that are typed in quick succession. They share rows of retries, which makes a batch."""
 
 STAGED = ("X", "Y")
 """The values that G submits, which the log treats as typed."""
@@ -34,6 +33,17 @@ LANDMARKS = {
 
 SHARED_ROW_SECONDS = 0.003
 """Network changes that follow each other so closely share a row, or cancel out."""
+
+JOIN_SECONDS = 1.0
+"""A request may join the row of one that has left up to so much earlier."""
+
+
+class FirstRequest(NamedTuple):
+    """The first request for a value. It left at `t`, in a row that began at `since` or later."""
+
+    value: str
+    since: float
+    t: float
 
 
 @dataclass
@@ -55,7 +65,8 @@ class Run:
 
     def __init__(self):
         self.commands = {}  # by sequence number
-        self.first_requests = {}  # the time and the value, also of those that G has submitted
+        self.staged = 0  # the commands that G has submitted, which the log treats as typed
+        self.first_requests = {}  # by sequence number, also for those that G has submitted
         self.landmarks = []  # the time, and words of the row
         self.voters = defaultdict(set)  # by instance and number
         self.fault_times = []
@@ -64,6 +75,7 @@ class Run:
         self._replies = defaultdict(list)  # commands, by the id of the message
         self._requests = {}  # likewise
         self._plan = None
+        self._request_times = []
 
     def read(self, entry):
         is_first_election = type(entry.event) is ev.BecamePrimary and not self.landmarks
@@ -75,6 +87,8 @@ class Run:
                 self._plan = event.faults
             case ev.Submitted() if TYPED.fullmatch(str(event.command.value)):
                 self.commands[event.sequence] = TypedCommand(event.command.value)
+            case ev.Submitted() if event.command.value in STAGED:
+                self.staged += 1
             case ev.Sent():
                 self._read_message(entry, event.body)
             case ev.Delivered():
@@ -105,9 +119,7 @@ class Run:
                 self._requests[entry.event.message] = self._typed(body.commands)
                 for command in self._typed(body.commands):
                     command.requested_at = command.requested_at or entry.t
-                for it in body.commands:
-                    if it.sequence in self.commands or it.value in STAGED:
-                        self.first_requests.setdefault(it.sequence, (entry.t, it.value))
+                self._read_request(entry.t, body.commands)
             case msg.Accept() | msg.Accepts():
                 for accept in body.each() if isinstance(body, msg.Accepts) else [body]:
                     for command in self._typed(commands_of(accept.value)):
@@ -121,6 +133,14 @@ class Run:
                     for command in self._typed([reply]):
                         command.replies.add(reply.instance)
                         self._replies[entry.event.message].append(command)
+
+    def _read_request(self, t, commands):
+        times = self._request_times
+        times.append(t)
+        since = times[bisect_left(times, t - JOIN_SECONDS)]
+        for it in commands:
+            if it.sequence in self.commands or it.value in STAGED:
+                self.first_requests.setdefault(it.sequence, FirstRequest(it.value, since, t))
 
     def _read_vote(self, acceptor, vote):
         for low, high in vote.intervals:
@@ -183,7 +203,7 @@ class Screen:
             yield from self._proposed_unasked(command)
             yield from self._voted_unasked(command)
         yield from self._told_too_late()
-        yield from self._misquoted_or_miscounted()
+        yield from self.misquoted_or_miscounted()
         yield from self._chosen_by_too_few()
         for line in self.lines:
             if re.search(r"(#| |\.L)\d+ +[\d#+]", line.text[8:]):
@@ -300,14 +320,23 @@ class Screen:
                 yield f"values are chosen by only {sorted(line.up)}: {line.text}"
 
     def _told_too_late(self):
-        for line in self.lines:
+        times = {it.value: it.requested_at for it in self.run.commands.values() if it.requested_at}
+        for line, end in self._spans():
             names_fault = re.search("▸ .*(down|paused|cut off|network)", line.text)
             if names_fault and not any(
                 line.earliest <= t <= line.latest for t in self.run.fault_times
             ):
                 yield f"4: no fault has the time of: {line.text}"
+            inside = [value for value, t in times.items() if line.earliest <= t <= end]
+            named = re.search(r"(?:contains|then|also) '(.*?)'(?: and (\d+) more)?", line.text)
+            if line.is_sentence and named and TYPED.fullmatch(named[1]) and named[1] not in inside:
+                yield f"4: '{named[1]}' is not from the time of: {line.text}"
+            count = re.search(r"(?:contains|then|also) (\d+) command", line.text)
+            if line.is_sentence and count and int(count[1]) > len(inside) + self.run.staged:
+                yield f"4: only {len(inside)} commands are from the time of: {line.text}"
 
-    def _misquoted_or_miscounted(self):
+    def misquoted_or_miscounted(self):
+        """Yield a sentence for each wrong quote or count of typed commands in a fold."""
         requests = self.run.first_requests.values()
         total = 0
         for line, below in zip_longest(self.lines, self.lines[1:]):
@@ -315,8 +344,8 @@ class Screen:
             if not phrases:
                 continue
             surely_until, end = (below.earliest, below.latest) if below else (math.inf, math.inf)
-            possible = [value for t, value in requests if line.earliest <= t <= end]
-            sure = [value for t, value in requests if line.latest < t < surely_until]
+            possible = [it.value for it in requests if line.earliest <= it.t and it.since <= end]
+            sure = [it for it in requests if line.latest < it.since and it.t < surely_until]
             for quote in (it["quote"] for it in phrases if it["quote"] is not None):
                 if quote not in possible:
                     yield f"4: '{quote}' is no command from the time of: {line.text}"
@@ -337,6 +366,5 @@ class Screen:
         t = newest.requested_at
         faults = [at for at, words in self.run.landmarks if not words.endswith("leads")]
         is_alone = all(command.requested_at != t for command in older)  # a batch may not fit
-        is_alone = is_alone and not TYPED_QUICKLY.fullmatch(newest.value)
         if is_alone and t > max(faults, default=0) and not self._has_request(newest):
             yield f"the newest command, '{newest.value}', is folded"

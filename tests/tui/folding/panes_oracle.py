@@ -132,7 +132,7 @@ def disagreements(panes, facts):
     """Yield a sentence for each way in which the panes disagree with the events."""
     lines = [Line(text, {}) for text in panes.log if text.strip()]
     yield from _missing_gaps(panes, facts)
-    yield from _miscounted_gaps(panes)
+    yield from miscounted_gaps(panes)
     yield from _miscounted_choices(lines, facts)
     yield from _vanished_series(lines, facts)
     yield from _commands_outside_incidents(lines, facts)
@@ -166,7 +166,8 @@ def _missing_gaps(panes, facts):
         yield f"the gap pane lacks {sorted(missing)}"
 
 
-def _miscounted_gaps(panes):
+def miscounted_gaps(panes):
+    """Yield a sentence for each count of gaps that is wrong, and for a repeated entry."""
     title = panes.gaps[0].replace(",", "")
     said = {name: int(count) for count, name in re.findall(r" (\d+) (open|filled)", title)}
     listed = {

@@ -19,7 +19,13 @@ from paxos_tui.folding.notable_commands import BY_HAND_SECONDS, MAX_BY_HAND
 from tests.runtime.driving import new_cluster
 from tests.tui.driving import ConsoleDriver, is_settled, lines_of, new_console, warnings_of
 from tests.tui.folding.log_oracle import Run, Screen
-from tests.tui.folding.panes_oracle import Facts, Panes, disagreements, open_instances
+from tests.tui.folding.panes_oracle import (
+    Facts,
+    Panes,
+    disagreements,
+    miscounted_gaps,
+    open_instances,
+)
 
 SIZES = [(80, 24), (120, 36), (200, 50)]
 
@@ -33,9 +39,9 @@ SHAPES = [
     {"thrifty": True, "distinguished": True},
 ]
 
-LEADERS = [2, 2, 3, 4, 5]
+KEYS = "ssssssssss12345aaaAprrrwxhGv"
 
-KEYS = "ssssssssssPPQQ12345aaaAprrrwxhGGgv"
+WIDER_KEYS = f"{KEYS}PPPQQQGg"
 """P stands for a paste, and Q for quick typing in an outage."""
 
 SOAK_SEEDS = range(105, 147)
@@ -152,11 +158,11 @@ async def press_keys(seed, keys, **config):
         await console.until(lambda: app.main.is_fully_mounted and is_settled(console.view))
         for step, key in enumerate(keys):
             entries += reader.drain(1_000_000)
+            values = [f"set k{100 * (step + 1) + n} 1" for n in range(MAX_BY_HAND)]
             if key == "P":
-                count = rng.randint(2, MAX_BY_HAND)
-                await paste(console, [f"set k8{step:02}{n} 1" for n in range(count)])
+                await paste(console, values[: rng.randint(2, MAX_BY_HAND)])
             elif key == "Q":
-                await type_in_an_outage(console, [f"set k9{step:02}{n} 1" for n in range(6)], rng)
+                await type_in_an_outage(console, values, rng)
             elif key == "s":
                 await console.submit(f"set k{step} 1")
             elif key in "px":
@@ -169,7 +175,12 @@ async def press_keys(seed, keys, **config):
     return [*entries, *reader.drain(1_000_000)]
 
 
-def check(frames, entries):
+def all_faults(screen):
+    # A log that folded everything would be true too.
+    return [*screen.faults(), *screen.folded_newest_command()]
+
+
+def check(frames, entries, find_faults=all_faults):
     """Compare each frame with the events up to it."""
     run = Run()
     read_count = 0
@@ -177,9 +188,7 @@ def check(frames, entries):
         for entry in entries[read_count : frame.seq + 1]:
             run.read(entry)
         read_count = frame.seq + 1
-        screen = Screen(frame.names, frame.texts, run)
-        # A log that folded everything would be true too.
-        faults = [*screen.faults(), *screen.folded_newest_command()]
+        faults = list(find_faults(Screen(frame.names, frame.texts, run)))
         assert not faults, "\n".join(text.rstrip() for text in frame.texts)
 
 
@@ -195,10 +204,10 @@ def check_panes(screens, entries):
         assert not faults, "\n".join([*faults, *panes.gaps, *panes.log, panes.status])
 
 
-def random_keys(seed, count):
+def random_keys(seed, count, choices=KEYS):
     """Return keys of which an early one makes the log fold."""
     rng = random.Random(seed)
-    keys = rng.choices(KEYS, k=count)
+    keys = rng.choices(choices, k=count)
     keys[rng.randrange(3)] = rng.choice("aaw")
     return "".join(keys)
 
@@ -212,11 +221,29 @@ def random_keys(seed, count):
 )
 async def test_all_panes_are_true_after_random_keys(seed, count, frames, screens):
     keys = random_keys(seed, count)
-    entries = await press_keys(seed, keys, leaders=LEADERS[seed % len(LEADERS)])
+    entries = await press_keys(seed, keys)
     print(f"keys {keys}: {len(frames)} folded logs, {len(screens)} screens")
     assert min(len(frames), len(screens)) >= count
     check(frames, entries)
     check_panes(screens, entries)
+
+
+@pytest.mark.parametrize(
+    ("seed", "count"),
+    [
+        *(pytest.param(seed, 12, marks=pytest.mark.slow) for seed in range(5)),
+        *(pytest.param(seed, 24, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
+    ],
+)
+async def test_counts_are_true_after_pastes_and_with_more_leaders(seed, count, frames, screens):
+    """Only counts and quotes: a drawn row of several requests may leave out one of them."""
+    keys = random_keys(seed, count, WIDER_KEYS)
+    entries = await press_keys(seed, keys, leaders=2 + seed % 4)
+    print(f"keys {keys}: {len(frames)} folded logs, {len(screens)} screens")
+    assert min(len(frames), len(screens)) >= count
+    check(frames, entries, Screen.misquoted_or_miscounted)
+    for panes in screens:
+        assert not list(miscounted_gaps(panes)), "\n".join([*panes.gaps, panes.status])
 
 
 @pytest.mark.slow
