@@ -10,6 +10,7 @@ import pytest
 from paxos_engine import ClusterConfig
 from paxos_engine.roles.effects import Effects
 from paxos_engine.runtime.writeoffs import WriteOffs
+from paxos_tui.errorlog import deferred_log
 from tests.runtime.driving import new_cluster, primaries, submit_all, until
 
 RETAIN = 10
@@ -161,3 +162,13 @@ def test_an_outage_that_does_not_fill_the_log_gets_no_warning(caplog):
         cluster.runner.sleep(3)
         assert cluster.kept("L2") == RETAIN
     assert not caplog.messages
+
+
+def test_the_console_and_its_reports_print_no_warning(caplog, capsys):
+    with deferred_log(), small_cluster() as cluster:
+        cluster.fail("L1")
+        waiting = fill(cluster)
+        cluster.recover("L1")
+        waiting.result()
+    assert list(map(named, caplog.messages)) == [["L1"]]
+    assert capsys.readouterr() == ("", "")
