@@ -20,7 +20,8 @@ STAGED = ("X", "Y")
 """The values that G submits, which the log treats as typed."""
 
 FOLDED_COMMANDS = re.compile(
-    r"(?:contains|then|also) (?:'(?P<quote>.*?)'(?: and (?P<more>\d+) more)?|(?P<count>\d+)\+? com)"
+    r"(?:contains|then|also) (?:'(?P<quote>.*?)'"
+    r"(?: and (?P<more>\d+)\+? more)?|(?P<count>\d+)\+? com)"
 )
 
 LANDMARKS = {
@@ -350,7 +351,7 @@ class Screen:
                 if quote not in possible:
                     yield f"4: '{quote}' is no command from the time of: {line.text}"
             count = sum(int(it["count"] or 1 + int(it["more"] or 0)) for it in phrases)
-            is_partial = "…" in line.text or "+ commands" in line.text
+            is_partial = re.search(r"…|\+ commands|\+ more|' and more", line.text)
             if count > len(possible) or (count < len(sure) and not is_partial):
                 yield f"4: {len(sure)} to {len(possible)} commands are in: {line.text}"
             total += count

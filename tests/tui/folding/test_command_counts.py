@@ -77,5 +77,9 @@ def test_the_past_counts_no_command_that_was_typed_later():
 def test_a_count_says_if_it_lacks_commands_that_were_folded_for_good():
     outline = thin(thin(run_of("a b c d e f g h").whole(), 4), 4)
     count = len(outline.lines)
-    assert command_phrases(outline.contents(range(count)))[0] == "contains 3+ commands"
-    assert command_phrases(outline.contents(range(1, count)))[0] == "contains 'f' and 2 more"
+    partial = command_phrases(outline.contents(range(count)))
+    assert partial == ("contains 'f' and 2+ more", "contains 3+ commands")
+    exact = command_phrases(outline.contents(range(1, count)))
+    assert exact == ("contains 'f' and 2 more", "contains 3 commands")
+    only_one_known = command_phrases(outline.contents(range(2)))
+    assert only_one_known == ("contains 'f' and more", "contains 1+ commands")
