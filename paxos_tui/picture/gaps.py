@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import cache, partial
 from operator import attrgetter
 from typing import Final, NamedTuple
 
@@ -76,7 +75,7 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
         return [*lines, clipped([Part(f"   {WHAT_A_GAP_IS}", "dim")], width - 1)][:height]
     if height == 1:
         return [_heading_with_gaps(view, gaps, width, key)]
-    note = _note(view, key, lists_all=len(gaps) < height)
+    note = _note(view, view.open_gap_count, key, lists_all=len(gaps) < height)
     return [pane_heading(TITLE, width, note), *_rows(_by_time(gaps[: height - 1]), width - 1)]
 
 
@@ -87,10 +86,11 @@ def _heading_with_gaps(
     gaps = _without_repeats(all_gaps[:width])  # no more can fit, and wording them takes time
     # "filled" counts each leader's gap, so it says "in all" if an entry may stand for several.
     hides_filled = len(gaps) < len(all_gaps) and view.filled_gap_count > 0
-    cached_note = cache(partial(_note, view))
+    open_count = view.open_gap_count
 
     def note(listed: int, key: str) -> str:
-        return cached_note(key, lists_all=listed >= len(gaps) and not hides_filled)
+        lists_all = listed >= len(gaps) and not hides_filled
+        return _note(view, open_count, key, lists_all=lists_all)
 
     def fits(listed: int, key: str) -> bool:
         return width_of(_inline(gaps[:listed])) <= heading_room(TITLE, width, note(listed, key))
@@ -164,10 +164,9 @@ def _no_gaps(view: ClusterView, key: str) -> list[Part]:
     return [Part(f"{none}: press ", "dim"), Part(key, "key"), Part(" to make one", "dim")]
 
 
-def _note(view: ClusterView, key: str, *, lists_all: bool) -> str:
+def _note(view: ClusterView, open_count: int, key: str, *, lists_all: bool) -> str:
     """Return the end of the heading: the counts, and the key that makes a gap."""
     more = "+" if view.skipped else ""
-    open_count = view.open_gap_count
     counts = {"open": open_count, "filled": view.filled_gap_count}
     note = "  ".join(f"{count:,}{more} {name}" for name, count in counts.items() if count)
     if note and not lists_all:
