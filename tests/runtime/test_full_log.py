@@ -172,3 +172,23 @@ def test_the_console_and_its_reports_print_no_warning(caplog, capsys):
         waiting.result()
     assert list(map(named, caplog.messages)) == [["L1"]]
     assert capsys.readouterr() == ("", "")
+
+
+def test_a_followers_full_log_gets_no_warning_while_the_primary_has_room(caplog):
+    with small_cluster(leaders=4) as cluster:
+        submit_all(cluster, ["before"])
+        (primary,) = primaries(cluster)
+        follower, *absent = sorted(set(cluster.leaders) - {primary})
+        for name in absent:
+            cluster.fail(name)
+        waiting = fill(cluster)
+        cluster.faults.partition([{follower}])
+        for name in absent:
+            cluster.recover(name)
+        waiting.result()
+        caplog.clear()
+        for name in absent:
+            cluster.fail(name)
+        cluster.runner.sleep(3)
+        assert cluster.kept(primary) <= RETAIN < cluster.kept(follower)
+        assert not caplog.messages
