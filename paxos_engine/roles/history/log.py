@@ -130,9 +130,11 @@ class ReplicatedLog:
             if instance not in self._out_of_order:
                 yield instance
 
-    def all_chosen(self) -> Iterator[tuple[int, Chosen]]:
-        """Yield (instance, entry) for all uncompacted entries, including those after holes."""
-        yield from enumerate(self.tail.rows, self.tail.base + 1)
+    def all_chosen(self, after: int = 0) -> Iterator[tuple[int, Chosen]]:
+        """Yield (instance, entry) for the kept prefix above `after`, and for all after holes."""
+        base, rows, _ = self.tail
+        start = max(base, after)
+        yield from enumerate(rows[start - base :], start + 1)
         yield from sorted(self._out_of_order.items())
 
     def newest(self) -> Iterator[AcceptedReport]:

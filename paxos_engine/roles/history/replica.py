@@ -121,9 +121,8 @@ class Replica:
         records: list[Record] = []
         if self.log.snapshot:
             records.append(SnapshotRecord(self.log.snapshot))
-        for instance, chosen in self.log.all_chosen():
-            if instance > self.snapshot_applied:
-                records.append(ChosenRecord(instance, chosen.number, chosen.value))
+        for instance, chosen in self.log.all_chosen(after=self.snapshot_applied):
+            records.append(ChosenRecord(instance, chosen.number, chosen.value))
         return records
 
     def _send_snapshot(
