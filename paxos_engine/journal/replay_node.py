@@ -85,6 +85,13 @@ class ReplayDisk(BufferedDisk):
         self._pending.clear()
         return written
 
+    def defers_rewrite(self, role: Role, disk: Disk) -> bool:
+        """Return whether the original deferred this rewrite. If not, `replace` takes the result."""
+        is_deferred = bool(self._results and self._results[0])
+        if is_deferred:
+            self._results.popleft()
+        return is_deferred
+
     def replace(self, records: Sequence[Record]) -> None:
         """Replay a compaction of the WAL to `records`. Raises DiskFailure."""
         self._next_result()
@@ -174,6 +181,7 @@ class ReplayNode:
             self.disk.delay,
             run_config.allow_empty,
             run_config.tells_messages,
+            self.disk.defers_rewrite,
         )
 
     @classmethod

@@ -47,6 +47,7 @@ class NodeCycle:
         publish: publishes events to the trace.
         sync_after: returns the seconds by which a sync is delayed (a slow disk).
         traces_messages: whether deliveries are published.
+        defers_rewrite: returns whether a compaction leaves the WAL as it is; see `rewrites`.
     """
 
     def __init__(
@@ -57,6 +58,7 @@ class NodeCycle:
         publish: Publish,
         sync_after: Callable[[], float] = lambda: 0.0,
         traces_messages: bool = True,
+        defers_rewrite: Callable[[Role, Disk], bool] = lambda role, disk: False,
     ) -> None:
         self.role = role
         self.disk_results: list[int | float] = []  # for the journal; `Node` clears it
@@ -70,6 +72,7 @@ class NodeCycle:
         self._prepares_expire_at: float | None = None  # of those in the outbox; see `Effects`
         self._flush_at: float | None = None  # set if the outbox waits only for the next turn
         self._sync_after = sync_after
+        self._defers_rewrite = defers_rewrite
         self._disk = disk
         self._transport = transport
         self._publish = publish
@@ -189,8 +192,10 @@ class NodeCycle:
             self._transport.send(outbox, now)
         if self._compact:
             self._compact = False
-            self._disk.replace(self.role.checkpoint())
-            self.disk_results.append(0)
+            is_deferred = self._defers_rewrite(self.role, self._disk)
+            if not is_deferred:
+                self._disk.replace(self.role.checkpoint())
+            self.disk_results.append(int(is_deferred))
 
     def _drop_prepares(self) -> None:
         for to, batch in list(self._outbox.items()):

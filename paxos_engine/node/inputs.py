@@ -81,8 +81,8 @@ class Turn(Struct, frozen=True, array_like=True, tag=0):
         payloads: the datagrams received since the previous turn; see `wire.codec`.
         taken: the number of messages that the turn consumed from the inbox.
         calls: the calls to the role, made after the messages.
-        answers: the results of disk operations (bytes written) and sync delays (seconds), in call
-            order; empty if all were 0.
+        answers: the results of disk operations (bytes written, or 1 for a deferred rewrite) and
+            sync delays (seconds), in call order; empty if all were 0.
         failure: the disk error that ended the turn, or empty.
     """
 

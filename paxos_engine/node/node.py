@@ -78,6 +78,7 @@ class Node:
         sync_after: returns the seconds by which a sync is delayed (a slow disk).
         allow_empty: allow a restart with an empty disk after a wipe; traced as unsafe.
         traces_messages: whether deliveries and losses of incoming messages are published.
+        defers_rewrite: see `NodeCycle`.
     """
 
     def __init__(
@@ -89,6 +90,7 @@ class Node:
         sync_after: Callable[[], float] = lambda: 0.0,
         allow_empty: bool = False,
         traces_messages: bool = True,
+        defers_rewrite: Callable[[Role, Disk], bool] = lambda role, disk: False,
     ) -> None:
         self.on_input: InputSink | None = None
         self.payloads: list[bytes] = []  # received since the last turn
@@ -110,6 +112,7 @@ class Node:
         self._sync_after = sync_after
         self._allow_empty = allow_empty
         self._traces_messages = traces_messages
+        self._defers_rewrite = defers_rewrite
         self._cycle = self._new_cycle()
         self._has_to_start = True
 
@@ -451,6 +454,7 @@ class Node:
             self._publish,
             self._sync_after,
             self._traces_messages,
+            self._defers_rewrite,
         )
 
 

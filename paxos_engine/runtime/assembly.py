@@ -14,6 +14,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.past import Past
 from paxos_engine.node.cycle import Publish
 from paxos_engine.node.inputs import GIVE_UP, Call
+from paxos_engine.node.rewrites import should_defer_rewrite
 from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, FaultsChanged
@@ -282,6 +283,7 @@ class Assembly:
             note=self.disks.note(name),
             allow_empty=self._config.allow_empty_disk,
             traces_messages=self.observers.traces_messages,
+            defers_rewrite=partial(should_defer_rewrite, self._protocol),
         )
         running.on_break = self.new_disks.on_break
         return running

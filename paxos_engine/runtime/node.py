@@ -76,6 +76,7 @@ class RunningNode:
         note: any anomaly found when the disk was opened; reported at the start.
         allow_empty: see `Node`.
         traces_messages: see `Node`.
+        defers_rewrite: see `Node`.
     """
 
     def __init__(
@@ -92,10 +93,13 @@ class RunningNode:
         note: str = "",
         allow_empty: bool = False,
         traces_messages: bool = True,
+        defers_rewrite: Callable[[Role, Disk], bool] = lambda role, disk: False,
     ) -> None:
         self.status: Status = "up"
         self.is_wiped = False  # like `status`, it is set before the loop has made the change
-        self.node = Node(make_role, disk, pump, publish, sync_after, allow_empty, traces_messages)
+        self.node = Node(
+            make_role, disk, pump, publish, sync_after, allow_empty, traces_messages, defers_rewrite
+        )
         self.log_watch = LogWatch(self.node)
         self._awaits_log = False  # it was failed because its log is not in its place
         self._deadline: float | None = None  # of the node, after its last turn

@@ -48,6 +48,7 @@ from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.node.inputs import FILL_GAPS
+from paxos_engine.node.rewrites import should_defer_rewrite
 from paxos_engine.raw_output import ignore_write_errors
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.assembly.config import Rules
@@ -180,6 +181,7 @@ class NodeProcess:
             self._publish_client if name in spec.clients else events.publish,
             self._clock,
             sync_after=lambda: self._faults.disk_delay_of(name),
+            defers_rewrite=partial(should_defer_rewrite, protocol),
         )
         self._running = running
         if launch.incarnation > 1 or disk.mark or store.note:
