@@ -18,6 +18,7 @@ from paxos_engine.node.rewrites import should_defer_rewrite
 from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, FaultsChanged
+from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.runner import Runner
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disks import Disks
@@ -58,7 +59,7 @@ class Assembly:
         self.acceptors = list(protocol.acceptor_names)
         self.quorums = protocol.quorums
         self.waits = WaitGuard()
-        self.failures = Failures(protocol, self._fail_waiters)
+        self.failures = Failures(protocol, self._fail_waiters, runner)
         trace_clock = self.failures.guard_clock(clock, began)
         everyone = [*self.acceptors, *self.leaders, CLIENT]  # leaders get the higher ports
         self.faults = FaultPlan(config.seed, nodes=everyone)
@@ -231,12 +232,25 @@ class Assembly:
         self.histories.notify(name)
         leader = self.histories.leader(name)
         self.failures.check_leader(leader)
-        with self.write_offs.lock:
-            counted = (name, *self.write_offs.remaining_without(name))  # none writes itself off
-            statuses = {it: self.running[it].status for it in counted}
-        self.failures.check_full_log(leader, statuses)
+        if self.failures.may_await_leaders(leader):
+            self._warn_of_absent_leaders(leader)
         if self._config.allow_empty_disk:  # otherwise a leader without its disk counts as lost
             self.new_disks.check_history(leader)
+
+    def _warn_of_absent_leaders(self, leader: PaxosLeader) -> None:
+        # A signal handler may have interrupted the lock's holder, and now waits for this thread.
+        if not self.write_offs.lock.acquire(blocking=False):
+            return
+        try:
+            name = leader.name
+            counted = (name, *self.write_offs.remaining_without(name))  # none writes itself off
+            self.failures.check_full_log(leader, {it: self.running[it].status for it in counted})
+            up = [it for it in self.leaders if self.running[it].status == "up"]
+            known = max((self.histories.log(it).chosen_up_to for it in up), default=0)
+            is_stuck = name in up and leader.history_needed > known
+            self.failures.check_missing_history(is_stuck, self.new_disks.history_holders())
+        finally:
+            self.write_offs.lock.release()
 
     def _flush_submissions(self, now: float) -> Effects:
         node = self.running[CLIENT].node

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import threading
 from collections.abc import Callable, Iterable, Mapping
@@ -14,6 +15,7 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.quorum import majority
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.runner import THREADS, Runner
 from paxos_engine.storage.disk import StorageError
 
 VIOLATION_LOGGER: Final = "paxos_engine.safety"
@@ -84,13 +86,17 @@ class Failures:
     Args:
         config: the nodes and quorums.
         on_fatal: called after each breakdown that leaves too few nodes, once `fatal` is set.
+        runner: logs the warnings about absent leaders in the background.
     """
 
-    def __init__(self, config: ProtocolConfig, on_fatal: Callable[[], None]) -> None:
+    def __init__(
+        self, config: ProtocolConfig, on_fatal: Callable[[], None], runner: Runner = THREADS
+    ) -> None:
         self.messages: tuple[str, ...] = ()
         self.fatal: Callable[[], ClusterFailed] | None = None  # makes the waiters' exception
         self._config = config
         self._on_fatal = on_fatal
+        self._runner = runner
         self._reported: set[str] = set()
         self._lost: dict[str, str] = {}  # node -> why it cannot help to answer
         self._history_needed: dict[str, int] = {}  # leader -> the instance that it must fetch
@@ -99,6 +105,7 @@ class Failures:
         self._refusals: dict[str, BaseException] = {}  # leader -> why it refused a snapshot
         self._claims: dict[str, _Claim | None] = {}  # None for a follower
         self._awaited: set[str] = set()  # the leaders that the warning of a full log has named
+        self._has_warned_of_history = False
         self._lock = threading.Lock()
 
     def report(self, summary: str, error: BaseException) -> None:
@@ -200,6 +207,12 @@ class Failures:
                 self._history_needed.pop(name, None)
                 self._refusals.pop(name, None)
 
+    def may_await_leaders(self, leader: PaxosLeader) -> bool:
+        """Return whether a warning about absent leaders may be due, or its outage over."""
+        has_warned = bool(self._awaited) or self._has_warned_of_history
+        is_full = leader.log.kept > self._config.retain
+        return has_warned or is_full or leader.name in self._history_needed
+
     def check_full_log(self, leader: PaxosLeader, statuses: Mapping[str, str]) -> None:
         """Warn once if the primary's log is full, and too few leaders are up to compact it.
 
@@ -212,12 +225,36 @@ class Failures:
             self._awaited.clear()
         elif leader.log.kept > self._config.retain and not down <= self._awaited:
             self._awaited = down
-            _log.warning(
+            self._warn(
                 "new commands wait, because the log of %s is full (retain) and too few leaders are"
                 " up to compact it: call recover for %s, or write_off for any that cannot return",
                 leader.name,
                 " and for ".join(sorted(down)),
             )
+
+    def check_missing_history(self, is_stuck: bool, holders: Mapping[str, str]) -> None:
+        """Warn once if a leader `is_stuck` without history that only absent `holders` have.
+
+        `holders` has the status of each leader with the compacted history on its disk.
+        """
+        absent = sorted(name for name, status in holders.items() if status != "broken")
+        if "up" in holders.values():
+            self._has_warned_of_history = False
+        elif is_stuck and absent and not self._has_warned_of_history:
+            self._has_warned_of_history = True
+            self._warn(
+                "commands wait, because no leader that is up has the compacted history: call"
+                " recover for %s",
+                " or for ".join(absent),
+            )
+
+    def _warn(self, message: str, *args: str) -> None:
+        """Log a warning on another thread, because a program's handler may block or raise."""
+        try:
+            self._runner.call("paxos-warning", lambda: _log.warning(message, *args), timeout=0)
+        except RuntimeError:  # no thread can start, as in a browser
+            with contextlib.suppress(Exception):
+                _log.warning(message, *args)
 
     def guard_clock(self, clock: Callable[[], float], began: float) -> Callable[[], float]:
         """Return the trace's clock: it counts from `began` and stands still while `clock` raises.

@@ -31,6 +31,11 @@ class HistoryCopies:
         """Note that the disk of a node is gone, or has failed."""
         self._held.pop(name, None)
 
+    def holders(self) -> list[str]:
+        """Return the leaders whose disks hold every compacted instance."""
+        needed = max(self._compacted.copy().values(), default=0)
+        return [name for name, held in self._held.copy().items() if held >= needed]
+
     def missing_without(self, leader: str = "") -> int:
         """Return the last compacted instance if no leader but `leader` holds it, or else 0."""
         needed = max(self._compacted.copy().values(), default=0)

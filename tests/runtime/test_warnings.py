@@ -1,0 +1,139 @@
+"""The warnings about absent leaders never block or break a node, and cost a usual turn nothing."""
+
+from __future__ import annotations
+
+import logging
+import threading
+
+import pytest
+
+from paxos_engine import ClusterConfig
+from paxos_engine.runtime.assembly import Assembly
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, submit_all, until
+
+RETAIN = 20
+
+
+def small_cluster():
+    fast = {"election_timeout": 0.2, "heartbeat_every": 0.02}
+    return new_cluster(ClusterConfig(3, 3, retain=RETAIN, snapshot_every=5, **fast))
+
+
+def fill_log(cluster):
+    cluster.crash("L1")
+    cluster.crash("L2")
+    for _ in range(2 * RETAIN):
+        cluster.submit("incr n")
+    until(lambda: cluster.kept("L3") > RETAIN)
+
+
+def hide_history(cluster):
+    cluster.crash("L1")
+    submit_all(cluster, ["incr n"] * 10)
+    until(lambda: all(cluster._parts.running[it].role.compacted for it in cluster.acceptors))
+    cluster.crash("L2")
+    cluster.crash("L3")
+    cluster.recover("L1")
+    until(lambda: cluster._parts.running["L1"].role.history_needed)
+
+
+def end_outage(cluster):
+    for name in cluster.leaders:
+        cluster.recover(name)
+    submit_all(cluster, ["after"])
+    assert not cluster.failures
+
+
+each_outage = pytest.mark.parametrize("begin_outage", [fill_log, hide_history])
+
+
+@pytest.fixture
+def handler():
+    """A handler of the engine's log, whose `emit` the test replaces."""
+    handler = logging.Handler()
+    logging.getLogger("paxos_engine").addHandler(handler)
+    yield handler
+    logging.getLogger("paxos_engine").removeHandler(handler)
+
+
+@each_outage
+@pytest.mark.real_time
+def test_a_handler_that_hangs_and_then_raises_holds_up_nothing(begin_outage, handler, monkeypatch):
+    has_begun = threading.Event()
+    may_end = threading.Event()
+    uncaught = []
+
+    def emit(record):
+        has_begun.set()
+        may_end.wait(2 * WAIT_TIMEOUT)
+        raise FileNotFoundError("app.log")
+
+    handler.emit = emit
+    monkeypatch.setattr(threading, "excepthook", uncaught.append)
+    with small_cluster() as cluster:
+        try:
+            begin_outage(cluster)
+            assert has_begun.wait(WAIT_TIMEOUT)
+            end_outage(cluster)
+        finally:
+            may_end.set()
+        until(lambda: uncaught)
+        assert uncaught[0].exc_type is FileNotFoundError
+        end_outage(cluster)
+
+
+@each_outage
+def test_without_threads_it_is_logged_too_and_breaks_nothing(begin_outage, handler, monkeypatch):
+    records = []
+
+    def emit(record):
+        records.append(record)
+        raise FileNotFoundError("app.log")
+
+    def call(name, function, timeout):
+        raise RuntimeError("can't start new thread")
+
+    handler.emit = emit
+    with small_cluster() as cluster:
+        monkeypatch.setattr(cluster.runner, "call", call)
+        begin_outage(cluster)
+        until(lambda: records)
+        end_outage(cluster)
+
+
+@each_outage
+@pytest.mark.real_time
+def test_stop_returns_while_its_caller_is_inside_recover(begin_outage):
+    with small_cluster() as cluster:
+        begin_outage(cluster)
+        turns = []
+        stopping = threading.Thread(target=cluster.stop)
+        with cluster._parts.write_offs.lock:  # as if a signal had interrupted `recover`
+            for name in cluster.leaders:
+                cluster._parts.running[name].after_each = turns.append
+            until(lambda: sum(it.status == "up" for it in turns) > 3)
+            stopping.start()
+            stopping.join(WAIT_TIMEOUT)
+            assert not stopping.is_alive()
+
+
+@each_outage
+def test_turns_before_and_after_an_outage_check_nothing(begin_outage, monkeypatch):
+    checks = []
+    check = Assembly._warn_of_absent_leaders
+
+    def counted(self, leader):
+        checks.append(leader.name)
+        check(self, leader)
+
+    monkeypatch.setattr(Assembly, "_warn_of_absent_leaders", counted)
+    with small_cluster() as cluster:
+        submit_all(cluster, ["incr n"] * 10)
+        assert not checks
+        begin_outage(cluster)
+        assert checks
+        end_outage(cluster)
+        cluster.runner.sleep(1)
+        checks.clear()
+        submit_all(cluster, ["incr n"] * 10)
+        assert not checks
