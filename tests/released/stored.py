@@ -29,6 +29,7 @@ COMMITS = {
     "1.6.0": "4133b38",
     "1.6.1": "5338f3f",
     "1.6.2": "3d1ee96",
+    "1.6.3": "ada6a73",
 }
 """The commit whose code wrote each folder. Two commits were released as 0.1.0."""
 
