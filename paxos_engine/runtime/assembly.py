@@ -174,7 +174,7 @@ class Assembly:
     def _stop_all(self) -> None:
         steps: list[Callable[[], None]] = [self.waits.on_start_or_stop, self.new_disks.begin_stop]
         steps += [loop.stop for loop in self.loops]
-        steps += [self._close_nodes]
+        steps += [self._close_nodes, self.failures.await_warnings]
         if self._journal_writer is None:
             steps += [self.observers.stop]
         else:  # the recording needs the last inputs, and the past needs the last events
@@ -248,7 +248,7 @@ class Assembly:
             up = [it for it in self.leaders if self.running[it].status == "up"]
             known = max((self.histories.log(it).chosen_up_to for it in up), default=0)
             is_stuck = name in up and leader.history_needed > known
-            self.failures.check_missing_history(is_stuck, self.new_disks.history_holders())
+            self.failures.check_missing_history(is_stuck, self.new_disks.history_holders(), up)
         finally:
             self.write_offs.lock.release()
 

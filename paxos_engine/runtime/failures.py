@@ -106,6 +106,7 @@ class Failures:
         self._claims: dict[str, _Claim | None] = {}  # None for a follower
         self._awaited: set[str] = set()  # the leaders that the warning of a full log has named
         self._has_warned_of_history = False
+        self._warnings: list[threading.Event] = []  # each is set once it is logged
         self._lock = threading.Lock()
 
     def report(self, summary: str, error: BaseException) -> None:
@@ -232,29 +233,39 @@ class Failures:
                 " and for ".join(sorted(down)),
             )
 
-    def check_missing_history(self, is_stuck: bool, holders: Mapping[str, str]) -> None:
-        """Warn once if a leader `is_stuck` without history that only absent `holders` have.
-
-        `holders` has the status of each leader with the compacted history on its disk.
-        """
-        absent = sorted(name for name, status in holders.items() if status != "broken")
-        if "up" in holders.values():
+    def check_missing_history(self, is_stuck: bool, holders: list[str], up: list[str]) -> None:
+        """Warn once if a leader `is_stuck`, and none of the history's `holders` is `up`."""
+        if any(name in up for name in holders):
             self._has_warned_of_history = False
-        elif is_stuck and absent and not self._has_warned_of_history:
+        elif is_stuck and holders and not self._has_warned_of_history:
             self._has_warned_of_history = True
             self._warn(
                 "commands wait, because no leader that is up has the compacted history: call"
                 " recover for %s",
-                " or for ".join(absent),
+                " or for ".join(sorted(holders)),
             )
 
     def _warn(self, message: str, *args: str) -> None:
         """Log a warning on another thread, because a program's handler may block or raise."""
+        logged = threading.Event()
+        self._warnings.append(logged)
+
+        def log() -> None:
+            try:
+                _log.warning(message, *args)
+            finally:
+                logged.set()
+
         try:
-            self._runner.call("paxos-warning", lambda: _log.warning(message, *args), timeout=0)
+            self._runner.call("paxos-warning", log, timeout=0)
         except RuntimeError:  # no thread can start, as in a browser
             with contextlib.suppress(Exception):
-                _log.warning(message, *args)
+                log()
+
+    def await_warnings(self, timeout: float = 2.0) -> None:
+        """Give the log handlers `timeout` seconds for each warning that they have not finished."""
+        for logged in self._warnings:
+            logged.wait(timeout)
 
     def guard_clock(self, clock: Callable[[], float], began: float) -> Callable[[], float]:
         """Return the trace's clock: it counts from `began` and stands still while `clock` raises.

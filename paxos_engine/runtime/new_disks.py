@@ -75,10 +75,10 @@ class NewDisks:
         """Return whether the node has a new disk without a durable admission."""
         return name in self._joining
 
-    def history_holders(self) -> dict[str, str]:
-        """Return the status of each leader that has the compacted history, and is not wiped."""
+    def history_holders(self) -> list[str]:
+        """Return the leaders that have the compacted history, and are up or can recover."""
         nodes = {name: self._nodes[name] for name in self._copies.holders()}
-        return {name: it.status for name, it in nodes.items() if not it.is_wiped}
+        return [name for name, it in nodes.items() if it.status != "broken" and not it.is_wiped]
 
     def check_wipe(self, name: str) -> None:
         """Raise ValueError if the compacted history would be lost with the disk of a node."""

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import logging
 import threading
+import time
 
 import pytest
 
 from paxos_engine import ClusterConfig
 from paxos_engine.runtime.assembly import Assembly
+from paxos_engine.runtime.failures import Failures
 from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, submit_all, until
 
 RETAIN = 20
@@ -80,6 +82,47 @@ def test_a_handler_that_hangs_and_then_raises_holds_up_nothing(begin_outage, han
         until(lambda: uncaught)
         assert uncaught[0].exc_type is FileNotFoundError
         end_outage(cluster)
+
+
+@pytest.mark.real_time
+def test_stop_waits_for_a_warning_that_is_being_logged(handler, monkeypatch):
+    has_begun = threading.Event()
+    is_awaited = threading.Event()
+    records = []
+    await_warnings = Failures.await_warnings
+
+    def emit(record):
+        has_begun.set()
+        is_awaited.wait(WAIT_TIMEOUT)
+        time.sleep(0.2)
+        records.append(record)
+
+    def patiently(self):
+        is_awaited.set()
+        await_warnings(self, WAIT_TIMEOUT)
+
+    handler.emit = emit
+    monkeypatch.setattr(Failures, "await_warnings", patiently)
+    with small_cluster() as cluster:
+        fill_log(cluster)
+        assert has_begun.wait(WAIT_TIMEOUT)
+    assert records
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+def test_a_handler_may_stop_the_cluster(handler):
+    has_stopped = threading.Event()
+
+    def emit(record):
+        cluster.stop()
+        has_stopped.set()
+
+    handler.emit = emit
+    with small_cluster() as cluster:
+        fill_log(cluster)
+        assert has_stopped.wait(WAIT_TIMEOUT)
+    assert not cluster.failures
 
 
 @each_outage
