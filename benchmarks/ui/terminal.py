@@ -108,8 +108,8 @@ class Terminal:
             if text in ESCAPES.sub("", seen):
                 return now - start
             if now - start > TIMEOUT or self._program.poll() is not None:
-                text = ESCAPES.sub("", seen)[-200:].strip()
-                raise RuntimeError(f"{text!r} was not painted; last output: {text!r}")
+                output = ESCAPES.sub("", seen)[-200:].strip()
+                raise RuntimeError(f"{text!r} was not painted; last output: {output!r}")
             seen = seen[-4_096:] + self._read(0.5)
 
     def drain(self, seconds: float) -> None:

@@ -163,6 +163,16 @@ def test_a_number_rises_from_its_first_reading_to_its_last() -> None:
     assert terminal.rate_of_change([(10.0, 500), (10.5, 900), (12.0, 2_500)]) == 1_000
 
 
+def test_a_wait_in_vain_names_the_expected_text_and_the_last_output(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    program = Mock(**{"poll.side_effect": [None, 1]})
+    ending = terminal.Terminal(master=-1, program=program)
+    monkeypatch.setattr(ending, "_read", lambda seconds: "\x1b[1mno such file\n")
+    with pytest.raises(RuntimeError, match="'ready' was not painted; last output: 'no such file'"):
+        ending.wait_for("ready")
+
+
 def test_the_screen_is_the_same_wherever_the_output_is_cut() -> None:
     output = "\x1b[?25l\x1b[1;1Hone \x1b[38;5;1mtwo\x1b[0m\r\nthree\x1b[1;5HT\x1b[3;3H> four"
     for cut in range(len(output)):
