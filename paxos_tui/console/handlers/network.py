@@ -175,16 +175,18 @@ def gap_guide(timeline: Timeline, filled: GapFilled, opened_seq: int, step_keys:
     step_on = f"Press {step_keys} to step on."
     if timeline.is_seeking:
         return f"{gap}: moving the cursor."
-    if timeline.seq < opened_seq:
-        return f"{gap} is found later. {step_on}"
     view = timeline.view
     is_open = any(line.instance == filled.instance for line in view.open_gaps)
+    if timeline.seq < opened_seq:  # the old primary may not have failed yet
+        return f"{gap} is {'open' if is_open else 'found later'}. {step_on}"
     if is_open and not view.chosen_values(filled.instance):
         return (
             f"{gap} is open: the primary was cut off as it proposed {GAP_VALUE}, got {LATER_VALUE}"
             f" chosen, and failed, so heartbeats are missed. {step_on}"
         )
     value = "a no-op" if filled.outcome == "no-op" else GAP_VALUE
+    if is_open:
+        return f"{gap} is open: {value} is chosen, but a leader has yet to learn that. {step_on}"
     return f"{gap} is filled with {value}. End returns."
 
 
