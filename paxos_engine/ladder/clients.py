@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict
-from paxos_engine.ladder.rows import RowMessage
+from paxos_engine.ladder.rounds import requested_keys
+from paxos_engine.ladder.rows import NOW, RowMessage
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.clients.sessions import EXPIRED
@@ -26,7 +27,8 @@ class ClientRows:
     def __init__(self, table: RowTable) -> None:
         self._table = table
         self._pending = PendingCommands()
-        self._requested: BoundedDict[tuple[str, str, int], None] = BoundedDict(MAX_REQUESTS)
+        # By sender, client and sequence number: the entry of the first request.
+        self._requested: BoundedDict[tuple[str, str, int], int] = BoundedDict(MAX_REQUESTS)
         self.replies: dict[str, RowMessage] = {}  # client -> its last delivered reply
 
     def copy_from(self, source: ClientRows, messages: Mapping[int, RowMessage]) -> None:
@@ -66,13 +68,18 @@ class ClientRows:
             self._pending.on_answered(event)
             self._update_waiting()
 
-    def record_request(self, sender: str, commands: Sequence[tuple[str, int]]) -> bool:
-        """Remember a request's commands; return whether `sender` has requested one before."""
-        keys = [(sender, *command) for command in commands]
+    def record_request(self, message: RowMessage) -> bool:
+        """Remember a message's commands; return whether its sender has requested one before."""
+        keys = [(message.sender, *command) for command in requested_keys(message.body)]
         is_retry = any(key in self._requested for key in keys)
         for key in keys:
-            self._requested.put(key, None)
+            self._requested.put(key, self._requested.get(key, message.seq))
         return is_retry
+
+    def had_requested(self, message: RowMessage, seq: int) -> bool:
+        """Return whether a message's sender had requested all its commands by entry `seq`."""
+        keys = ((message.sender, *command) for command in requested_keys(message.body))
+        return all(self._requested.get(key, NOW) <= seq for key in keys)
 
     def slow_latency(self, reply: Reply | ev.Answered, now: float) -> float:
         """Return how long the client has waited for `reply`; 0 if that is not worth showing."""

@@ -24,7 +24,6 @@ from paxos_engine.ladder.rounds import (
     RESPONSE_KINDS,
     Round,
     instances_of,
-    requested_keys,
     start_row,
     topic_of,
 )
@@ -169,6 +168,8 @@ class MessageRows:
         """Return whether a message that leaves now can be drawn in an earlier row."""
         if _overflows(row):
             return False
+        if row.again and not self._clients.had_requested(message, row.seq):
+            return False  # the row would be older than one of its commands
         if self._table.last is row:
             return True
         if cause in self._finished and self._finished[cause][1] > row.seq:
@@ -194,8 +195,7 @@ class MessageRows:
 
     def _begin_round(self, message: RowMessage, cause: str, *, again: bool) -> Row:
         new_row = self._start_row(message)
-        commands = requested_keys(message.body)
-        is_retry = bool(commands) and self._clients.record_request(message.sender, commands)
+        is_retry = new_row.kind == "request" and self._clients.record_request(message)
         new_row.again = again or is_retry
         self._annotate(new_row, message.body)
         row = self._merger.find_target(new_row)

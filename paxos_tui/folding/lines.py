@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 from operator import attrgetter
 from typing import Final, NamedTuple
@@ -26,14 +26,14 @@ class Line(NamedTuple):
         importance: how much the row matters.
         narrowed: the row with only its notable commands, if it also has others.
         commands: the notable commands that the row is about.
-        requests: in a row of requests, the entry that first sent each of those commands in it.
+        requests: in a row of requests, those of them that it has sent so far, oldest first.
     """
 
     row: Row
     importance: Importance
     narrowed: Row | None = None
     commands: frozenset[CommandKey] = frozenset()
-    requests: Mapping[Command, int] = {}
+    requests: tuple[Command, ...] = ()
 
     @classmethod
     def folded(cls, row: Row) -> Line:

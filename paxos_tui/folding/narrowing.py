@@ -47,14 +47,13 @@ def commands_in(narrowed: Row, commands: NotableCommands) -> frozenset[CommandKe
     return frozenset(map(CommandKey.of, filter(commands.includes, found)))
 
 
-def requests_in(row: Row, commands: NotableCommands, seq: int) -> dict[Command, int]:
-    """Return the notable commands that a row requests up to `seq`, each with its first entry."""
-    found: dict[Command, int] = {}
+def requests_in(row: Row, commands: NotableCommands, seq: int) -> tuple[Command, ...]:
+    """Return the notable commands that a row requests up to `seq`, each once, oldest first."""
+    found: list[Command] = []
     for message in row.until(seq):
         if isinstance(message.body, Request | Requests):
-            for command in filter(commands.includes, message.body.commands):
-                found.setdefault(command, message.seq)
-    return found
+            found += filter(commands.includes, message.body.commands)
+    return tuple(dict.fromkeys(found))
 
 
 def _is_about_proposals(row: Row) -> bool:

@@ -36,8 +36,6 @@ class Outline:
         command_positions: where those are that concern a typed command.
         election_positions: where the prepares and promises of elections are.
         requests: where each typed command is first requested, oldest first.
-        first_sent: the entry of each one's earliest request. That may be in a later row, because a
-            row of retries also gathers those of commands that were typed after it began.
         faults_from: the entry before which faults were folded for good.
         commands_from: the entry before which steps of typed commands were folded for good.
         requests_from: the entry before which even their requests were, so that no fold counts them.
@@ -53,7 +51,6 @@ class Outline:
     command_positions: list[int] = field(default_factory=list)
     election_positions: list[int] = field(default_factory=list)
     requests: dict[CommandKey, int] = field(default_factory=dict)
-    first_sent: dict[CommandKey, int] = field(default_factory=dict)
     faults_from: int = 0
     commands_from: int = 0
     requests_from: int = 0
@@ -84,10 +81,6 @@ class Outline:
                 line = line._replace(importance=max(line.importance, Importance.COMMAND))
         elif is_election_message(line.row):
             self.election_positions.append(at)
-        if line.importance is Importance.COMMAND:
-            for command, seq in line.requests.items():
-                key = CommandKey.of(command)
-                self.first_sent[key] = min(seq, self.first_sent.get(key, NOW))
         if line.importance in self.key_positions:
             self.key_positions[line.importance].append(at)
         self.lines.append(line)
@@ -105,7 +98,6 @@ class Outline:
             command_positions=within(self.command_positions, span),
             election_positions=within(self.election_positions, span),
             requests=requests,
-            first_sent=self.first_sent.copy(),
         )
 
     def position_of(self, seq: int) -> int:
@@ -138,8 +130,8 @@ class Outline:
         commands = [
             command
             for at in self.positions(Importance.COMMAND, span)
-            for command, seq in self.lines[at].requests.items()
-            if seq == self.first_sent[CommandKey.of(command)]
+            for command in self.lines[at].requests
+            if self.requests[CommandKey.of(command)] == at
         ]
         outcomes = (self.lines[at].row for at in self.positions(Importance.OUTCOME, span))
         return Contents(

@@ -15,8 +15,8 @@ from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.leading.election import LeaderState
-from paxos_engine.roles.messages import Accepted, AcceptedReport, Promise, Reply
-from paxos_engine.roles.values import NOOP, ProposalNumber
+from paxos_engine.roles.messages import Accepted, AcceptedReport, Promise, Reply, Requests
+from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
 from paxos_engine.simulation.world import World
 from paxos_engine.trace.wording import counted
@@ -306,6 +306,27 @@ def test_an_answer_that_is_repeated_says_so():
     second = Entry(first.seq + 1, first.t + 1, first.node, first.event)
     rows = [label_text(row) for row in ladder_of([first, second]).rows]
     assert rows == ["reply #1 session 1", "reply again #1 session 1"]
+
+
+@pytest.mark.parametrize("sender", ["C1", "L2"])
+@pytest.mark.parametrize(
+    ("datagrams", "expected"),
+    [
+        pytest.param("ab ab ab a", ["ab", "ab ab a"], id="the same commands"),
+        pytest.param("a b a ab", ["a", "b", "a ab"], id="one that is older than the row"),
+        pytest.param("a a b ab ab a", ["a", "a", "b", "ab ab a"], id="a younger one"),
+        pytest.param("a a b a ab", ["a", "a a", "b", "ab"], id="one between its messages"),
+        pytest.param("a a ab ab", ["a", "a", "ab ab"], id="a first request"),
+        pytest.param("a b a b ab", ["a", "b", "a ab", "b"], id="one that was retried since"),
+    ],
+)
+def test_a_row_of_retries_takes_only_commands_requested_when_it_began(datagrams, expected, sender):
+    entries = []
+    for seq, letters in enumerate(datagrams.split()):
+        body = Requests(tuple(Command("C1", ord(letter), letter) for letter in letters))
+        entries.append(Entry(seq, seq / 2, sender, ev.Sent(letters, "L1", body, after=0)))
+    rows = ladder_of(entries).rows
+    assert [" ".join(message.ident for message in row.messages) for row in rows] == expected
 
 
 def labels_of_votes(**last_instances):

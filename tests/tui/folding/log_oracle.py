@@ -38,6 +38,9 @@ SHARED_ROW_SECONDS = 0.003
 JOIN_SECONDS = 1.0
 """A request may join the row of one that has left up to so much earlier."""
 
+BURST_SECONDS = 0.5
+"""In a burst, a first request shares the row of one that has left up to so much earlier."""
+
 
 class FirstRequest(NamedTuple):
     """The first request for a value. It left at `t`, in a row that began at `since` or later."""
@@ -203,6 +206,7 @@ class Screen:
             yield from self._without_quorum(command)
             yield from self._proposed_unasked(command)
             yield from self._voted_unasked(command)
+        yield from self.older_than_their_commands()
         yield from self._told_too_late()
         yield from self.misquoted_or_miscounted()
         yield from self._chosen_by_too_few()
@@ -239,6 +243,16 @@ class Screen:
         shared = self._saying(r"request.*(…|commands)")
         is_shared = any(it.earliest <= command.requested_at <= it.latest for it in shared)
         return is_shared or bool(self._requests(command))
+
+    def older_than_their_commands(self):
+        """Yield a sentence for each row of requests that begins before a command that it names."""
+        for command in self.run.commands.values():
+            # A clipped `set k1…` may be another command.
+            for line in self._saying(rf"(request|forwards).* {command.value}\b"):
+                is_retry = line.says("(request|forwards) again")
+                latest = line.latest if is_retry else line.latest + BURST_SECONDS
+                if latest < (command.requested_at or math.inf):
+                    yield f"4: '{command.value}' is younger than its row: {line.text}"
 
     def _torn(self, command):
         if not command.requested_at:

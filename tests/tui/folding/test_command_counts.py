@@ -51,10 +51,10 @@ NONE = ("", 0)
         pytest.param("abc", [("a", 3)], id="a paste"),
         pytest.param("1ab", [("a", 2)], id="beside a load"),
         pytest.param("a ab", [("a", 1), ("b", 1)], id="a first request beside a retry"),
-        pytest.param("ab ab abc", [("a", 2), ("c", 1)], id="a first request joins the retries"),
-        pytest.param("ab ab c abc", [("a", 2), NONE, ("c", 1)], id="a row gathers a later retry"),
-        pytest.param("ab ab c abcd", [("a", 2), ("d", 1), ("c", 1)], id="it gathers both"),
-        pytest.param("ab ab abc c abc", [("a", 2), ("c", 1), NONE], id="a retry in a later row"),
+        pytest.param("ab ab abc", [("a", 2), NONE, ("c", 1)], id="a first request after retries"),
+        pytest.param("ab ab c abc", [("a", 2), NONE, ("c", 1), NONE], id="a later retry"),
+        pytest.param("ab ab c abcd", [("a", 2), NONE, ("c", 1), ("d", 1)], id="both"),
+        pytest.param("ab ab abc c abc", [("a", 2), NONE, ("c", 1), NONE], id="a retry alone"),
     ],
 )
 def test_a_command_counts_in_the_row_of_its_first_request(datagrams, expected):
@@ -70,7 +70,7 @@ def test_a_fold_of_several_rows_quotes_the_oldest_command():
 
 def test_the_past_counts_no_command_that_was_typed_later():
     run = run_of("ab ab abc")
-    retries = run.whole().lines[-1].row
+    retries = run.whole().lines[-2].row
     assert told(run.until(retries.seq)) == [("a", 2), NONE]
 
 

@@ -236,12 +236,13 @@ async def test_all_panes_are_true_after_random_keys(seed, count, frames, screens
     ],
 )
 async def test_counts_are_true_after_pastes_and_with_more_leaders(seed, count, frames, screens):
-    """Only counts and quotes: a drawn row of several requests may leave out one of them."""
+    """Only counts, quotes and ages: a drawn row of several requests may leave out one of them."""
     keys = random_keys(seed, count, WIDER_KEYS)
     entries = await press_keys(seed, keys, leaders=2 + seed % 4)
     print(f"keys {keys}: {len(frames)} folded logs, {len(screens)} screens")
     assert min(len(frames), len(screens)) >= count
     check(frames, entries, Screen.misquoted_or_miscounted)
+    check(frames, entries, Screen.older_than_their_commands)
     for panes in screens:
         assert not list(miscounted_gaps(panes)), "\n".join([*panes.gaps, panes.status])
 
@@ -263,6 +264,14 @@ async def test_counts_are_true_after_pastes_and_with_more_leaders(seed, count, f
 )
 async def test_all_panes_are_true_after(seed, keys, screens):
     check_panes(screens, await press_keys(seed, keys))
+
+
+@pytest.mark.slow
+async def test_a_command_that_is_typed_in_an_outage_joins_no_older_row_of_retries(frames):
+    entries = await press_keys(0, "w123whshhhhhh")  # h has nothing to heal
+    check(frames, entries, Screen.older_than_their_commands)
+    check(frames, entries)
+    assert "request set k6 1" in "\n".join(frames[-1].texts)
 
 
 @pytest.mark.slow
