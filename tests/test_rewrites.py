@@ -11,7 +11,7 @@ import pytest
 from paxos_engine.node.node import Node
 from paxos_engine.node.rewrites import should_defer_rewrite
 from paxos_engine.roles.assembly.config import ProtocolConfig
-from paxos_engine.roles.effects import AcceptRecord, ChosenRecord
+from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, CompactedRecord
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.roles.messages import Accept, Envelope, Heartbeat, Prepare
 from paxos_engine.roles.values import NOOP, ProposalNumber
@@ -25,6 +25,8 @@ from tests.work_budget import seeds
 ONE = ProposalNumber(1, 1)
 EVERY = 10
 CONFIG = ProtocolConfig(snapshot_every=EVERY)
+HASTY = replace(CONFIG, timing=Timing(heartbeat_every=0.0002, election_timeout=0.0005))
+"""Any rewrite of a backlog would cost the primary its lead."""
 
 
 class CountingDisk(MemoryDisk):
@@ -70,6 +72,10 @@ class Acceptor:
     def compact(self, up_to):
         self.deliver(Heartbeat(ONE, up_to, up_to))
 
+    def restart(self):
+        self.node.crash("crash")
+        self.node.recover()
+
 
 def catch_up(backlog, config=CONFIG):
     """Return the disk of an acceptor that has dropped `backlog` votes, a snapshot at a time."""
@@ -103,7 +109,8 @@ def test_without_a_backlog_each_compaction_rewrites_the_log_at_the_defaults(drop
     votes = [AcceptRecord(ONE, instance, NOOP) for instance in range(1, dropped + left + 1)]
     disk = MemoryDisk()
     disk.renew(votes)
-    assert not should_defer_rewrite(config, restored("A1", votes[dropped:], config), disk)
+    role = restored("A1", [*votes, CompactedRecord(dropped)], config)
+    assert not should_defer_rewrite(config, role, disk)
 
 
 def test_a_load_of_many_snapshots_per_heartbeat_is_no_backlog():
@@ -115,15 +122,43 @@ def test_a_load_of_many_snapshots_per_heartbeat_is_no_backlog():
         assert acceptor.disk.held == 1 + 300
 
 
-def test_a_leader_that_stays_behind_does_not_let_the_log_grow_for_ever():
-    timing = Timing(heartbeat_every=0.0002, election_timeout=0.0005)
-    acceptor = Acceptor(CountingDisk(), replace(CONFIG, retain=100, timing=timing))
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("retain", [100, CONFIG.retain])
+def test_a_leader_that_stays_behind_does_not_let_the_log_grow_for_ever(retain, restarts):
+    acceptor = Acceptor(CountingDisk(), replace(HASTY, retain=retain))
     acceptor.vote(1, 90)
     for up_to in range(EVERY, 1001, EVERY):
         acceptor.vote(up_to + 81, up_to + 90)
         acceptor.compact(up_to)
         assert acceptor.disk.held <= 200
+        if restarts:
+            acceptor.restart()
     assert len(acceptor.disk.rewrites) <= 10
+
+
+def test_a_backlog_that_was_rewritten_no_longer_raises_the_limit():
+    acceptor = Acceptor(CountingDisk(), HASTY)
+    acceptor.vote(1, 1000)
+    acceptor.compact(1000)
+    acceptor.vote(1001, 1090)
+    for up_to in range(1000 + EVERY, 1501, EVERY):
+        acceptor.vote(up_to + 81, up_to + 90)
+        acceptor.compact(up_to)
+        assert acceptor.disk.held <= 200
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("step", [EVERY, 600])
+def test_the_return_from_a_second_longer_absence_rewrites_no_backlog(step, restarts):
+    acceptor = Acceptor(CountingDisk(), HASTY)
+    acceptor.vote(1, 100)
+    acceptor.compact(EVERY)
+    acceptor.vote(101, 1000)
+    for up_to in (*range(EVERY + step, 1000, step), 1000):
+        acceptor.compact(up_to)
+        if restarts and up_to % 100 == EVERY:
+            acceptor.restart()
+    assert max(acceptor.disk.rewrites) <= 1 + EVERY
 
 
 def test_a_leader_never_defers_its_rewrite():

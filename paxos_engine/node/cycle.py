@@ -195,6 +195,7 @@ class NodeCycle:
             is_deferred = self._defers_rewrite(self.role, self._disk)
             if not is_deferred:
                 self._disk.replace(self.role.checkpoint())
+                self.role.on_rewrite()
             self.disk_results.append(int(is_deferred))
 
     def _drop_prepares(self) -> None:

@@ -26,7 +26,7 @@ def should_defer_rewrite(config: Parameters, role: Role, disk: Disk) -> bool:
         return False  # this compaction may be the last
     if disk.held <= 2 * config.snapshot_every:
         return False  # the usual length, without a backlog
-    if disk.held > 2 * config.retain:
+    if disk.held > 2 * role.peak_votes:
         return False  # the leader may stay behind for ever
     obsolete = disk.held - role.votes
     frees_little = 2 * obsolete < role.votes

@@ -84,6 +84,7 @@ class PaxosAcceptor(Role):
         self.name = name
         self.leaders = tuple(leaders)
         self.compacted = 0
+        self.peak_votes = 0  # the most that a compaction has found since the WAL was rewritten
         self.disks: DiskTable = ()
         self.is_joining = False  # whether its new disk waits to be admitted
         self.highest = ZERO  # the highest number promised anywhere
@@ -186,6 +187,10 @@ class PaxosAcceptor(Role):
             assert succeeded, "no record is below an earlier promise"
         self.highest = max(self.highest, message.number)
         self._store(protocol)
+
+    def on_rewrite(self) -> None:
+        """Count `peak_votes` anew."""
+        self.peak_votes = 0
 
     def checkpoint(self) -> list[Record]:
         """Return records that rebuild this state: votes first, since later promises are higher."""
@@ -507,6 +512,7 @@ class PaxosAcceptor(Role):
 
     def _truncate(self, up_to: int) -> None:
         self.compacted = max(self.compacted, up_to)
+        self.peak_votes = max(self.peak_votes, self.votes)
         self._votes.drop(up_to)
         # No promise is needed where nothing is ever accepted again.
         self._promises = {

@@ -188,6 +188,9 @@ class Role:
         """Return records that rebuild the current state and can replace the whole WAL."""
         return []
 
+    def on_rewrite(self) -> None:
+        """Note that a checkpoint has replaced the WAL."""
+
     def start(self, now: float) -> Effects:
         """Start the timers at `now`; also called when a failed node recovers."""
         raise NotImplementedError

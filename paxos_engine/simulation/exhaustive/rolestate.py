@@ -77,7 +77,7 @@ CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
 BOOKKEEPING_FIELDS: Final[dict[type, set[str]]] = {
     PaxosLeader: {"_mark", "_required_mark", "_round_mark", "_round_used"},
     PhaseTwo: {"_filling", "_round_mark"},
-    PaxosAcceptor: {"_mark"},
+    PaxosAcceptor: {"peak_votes", "_mark"},
     PromiseReceived: {"messages"},
     VoteReceived: {"message"},
 }
