@@ -110,7 +110,7 @@ class Past:
             STATE_SPACING_RATIO * CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
         )
         self.runner = THREADS  # which runs the writer
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._grown = threading.Condition(self._lock)
         self._starts.add(0, _ReplayStart(self._latest))
 

@@ -115,6 +115,7 @@ class Assembly:
             if not config.has_thread_each:  # with disks, slices gain nothing and cost throughput
                 self.loops[0].between_turns = self.observers.watch.check_slice
             self.lifecycle = Lifecycle(self._start_all, self._stop_all, self.loops, self.histories)
+            self.lifecycle.skip_own_warning = self.failures.skip_own_warning
             undo.pop_all()
 
     def __del__(self) -> None:
@@ -251,6 +252,7 @@ class Assembly:
             self.failures.check_missing_history(is_stuck, self.new_disks.history_holders(), up)
         finally:
             self.write_offs.lock.release()
+        self.failures.await_new_warning()  # without the lock, because a handler may call `recover`
 
     def _flush_submissions(self, now: float) -> Effects:
         node = self.running[CLIENT].node

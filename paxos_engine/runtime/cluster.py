@@ -73,6 +73,7 @@ class Cluster:
         with errors_for_caller(self.config):
             parts = Assembly(self.config, clock or runner.clock, runner)
         self._parts = parts
+        self._write_off_lock = parts.write_offs.lock  # where `deadlock.py` can see it
         self.leaders = parts.leaders
         self.acceptors = parts.acceptors
         self.nodes = [*self.leaders, *self.acceptors]
@@ -102,9 +103,10 @@ class Cluster:
         A subscription without a callback can be read to its end afterwards. A disk silent for ten
         seconds (sixty while saving memory) closes in the background, and is named in `failures`.
 
-        In a callback this returns at once, and the cluster stops after the callback. Ctrl-C
-        interrupts only the waiting: the cluster keeps stopping in the background, and the next
-        `stop`, or the exit of the program, waits for it.
+        In a callback this returns at once, and the cluster stops after the callback. In a signal
+        handler it waits as usual, unless stopping needs a lock of the interrupted call: then the
+        cluster stops after the handler. Ctrl-C interrupts only the waiting: the cluster keeps
+        stopping in the background, and the next `stop`, or the exit of the program, waits for it.
         """
         self._parts.lifecycle.stop()
 
@@ -258,7 +260,7 @@ class Cluster:
         """Wipe a disk like `crash(node, "wipe")`, but also that of a node that has crashed."""
         if self.is_wiped(node) or self._status(node) == "broken":
             return
-        with self._parts.write_offs.lock:
+        with self._write_off_lock:
             self._node(node).crash("wipe")
             if node in self.leaders and self._parts.write_offs.remaining_without(node):
                 self._parts.write_offs.add(node, f"{node} was wiped", by_wipe=True)
@@ -349,7 +351,7 @@ class Cluster:
             )
         if running.status == "broken" or (disk.refusal and not disk.wiped):
             raise ValueError(f"{node} stays down: {disk.refusal or 'it broke'}")
-        with self._parts.write_offs.lock:
+        with self._write_off_lock:
             self._parts.write_offs.remove(node, f"{node} comes back")
             running.recover()
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import logging
 import threading
+import time
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final, NamedTuple
 
@@ -20,6 +21,9 @@ from paxos_engine.storage.disk import StorageError
 
 VIOLATION_LOGGER: Final = "paxos_engine.safety"
 """Logs the first safety violation, and nothing else."""
+
+WARNING_SECONDS: Final = 0.05
+"""How long a node waits for a log handler, so that a warning comes before the next reply."""
 
 _log = logging.getLogger(__name__)
 
@@ -107,7 +111,8 @@ class Failures:
         self._awaited: set[str] = set()  # the leaders that the warning of a full log has named
         self._has_warned_of_history = False
         self._warnings: list[threading.Event] = []  # each is set once it is logged
-        self._lock = threading.Lock()
+        self._local = threading.local()  # the warning that a thread has `started`, or `handles`
+        self._lock = threading.RLock()
 
     def report(self, summary: str, error: BaseException) -> None:
         """Log `error` with its traceback, once for each `summary`."""
@@ -249,8 +254,10 @@ class Failures:
         """Log a warning on another thread, because a program's handler may block or raise."""
         logged = threading.Event()
         self._warnings.append(logged)
+        self._local.started = logged
 
         def log() -> None:
+            self._local.handles = logged
             try:
                 _log.warning(message, *args)
             finally:
@@ -262,10 +269,24 @@ class Failures:
             with contextlib.suppress(Exception):
                 log()
 
+    def await_new_warning(self) -> None:
+        """Wait briefly for a warning that this thread has just started, but risk no takeover."""
+        if logged := vars(self._local).pop("started", None):
+            timing = self._config.timing
+            slack = timing.election_timeout - timing.heartbeat_every
+            logged.wait(min(WARNING_SECONDS, slack / 2))
+
+    def skip_own_warning(self) -> bool:
+        """Return whether a warning's handler calls this. `await_warnings` then skips that one."""
+        if logged := getattr(self._local, "handles", None):
+            logged.set()
+        return logged is not None
+
     def await_warnings(self, timeout: float = 2.0) -> None:
-        """Give the log handlers `timeout` seconds for each warning that they have not finished."""
+        """Give the log handlers `timeout` seconds in all for the warnings that are unfinished."""
+        end = time.monotonic() + timeout
         for logged in self._warnings:
-            logged.wait(timeout)
+            logged.wait(end - time.monotonic())
 
     def guard_clock(self, clock: Callable[[], float], began: float) -> Callable[[], float]:
         """Return the trace's clock: it counts from `began` and stands still while `clock` raises.

@@ -45,7 +45,7 @@ class LeaderLogs:
         self._references: tuple[weakref.ref[Subscription], ...] = ()
         self._applied = dict.fromkeys(self._leaders, 0)  # unlike a log, this survives a crash
         self._restored = False
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._closed = False
         self._make_error: Callable[[], ClusterFailed] | None = None
 

@@ -12,12 +12,16 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 from paxos_engine.runner import HAS_THREADS
+from paxos_engine.runtime.deadlock import join_unless_deadlocked
 from paxos_engine.runtime.leader_logs import LeaderLogs
 from paxos_engine.runtime.loop import NodeLoop
 from paxos_engine.runtime.submissions import PROGRAM_EXITS
 
 SLOW_STOP_SECONDS: Final = 10.0
 """How long `stop` waits before it logs a warning."""
+
+HANDLER_STOP_SECONDS: Final = 60.0
+"""How long `stop` waits in a warning's handler, which may block a callback where we cannot see."""
 
 _log = logging.getLogger(__name__)
 
@@ -45,6 +49,7 @@ class Lifecycle:
         histories: LeaderLogs,
     ) -> None:
         self.ending = ""
+        self.skip_own_warning: Callable[[], bool] = lambda: False  # see `Failures`
         self._begin = begin
         self._end = end
         self._loops = loops
@@ -97,7 +102,8 @@ class Lifecycle:
     def stop(self) -> None:
         """Stop the cluster and wait for it; from a callback, stop it in the background.
 
-        Another thread does the work, so Ctrl-C interrupts only the waiting.
+        Another thread does the work, so Ctrl-C interrupts only the waiting. That also ends if the
+        work needs a lock of the caller, as it may in a signal handler or a log handler.
         """
         if os.getpid() != self._pid:
             return  # a fork must not close the parent's files and sockets
@@ -121,9 +127,11 @@ class Lifecycle:
             return
         if in_callback:
             return  # stopping waits for this very thread
-        if not self._stopped.wait(SLOW_STOP_SECONDS):
+        if self.skip_own_warning():
+            join_unless_deadlocked(thread, HANDLER_STOP_SECONDS)
+        elif not join_unless_deadlocked(thread, SLOW_STOP_SECONDS):
             _log.warning("stop() is still waiting for a callback, a state machine or a disk")
-        thread.join()
+            join_unless_deadlocked(thread)
 
     def _shut_down(self) -> None:
         with self._lock:

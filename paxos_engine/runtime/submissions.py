@@ -110,7 +110,7 @@ class Submissions:
         self._waiting_reported = False  # the last `Waiting` event had a nonzero count
         self._queued: deque[tuple[str | bytes, OutcomeCallback]] = deque()  # not yet flushed
         self._callbacks: dict[int, OutcomeCallback] = {}  # by sequence number
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._refusal: Callable[[], OutcomeUnknown] | None = None  # set by `close`
         self._give_up_count: int | None = None  # of the oldest queued; None without a request
 
@@ -137,9 +137,11 @@ class Submissions:
         check_value(value)
         with self._lock:
             refusal = self._refusal
+            is_first = not self._queued  # before the append, which a signal handler's may follow
             if refusal is None:
                 self._queued.append((value, callback))
-            is_first = len(self._queued) == 1
+                if self._refusal is not None:  # such a handler has stopped an unstarted cluster
+                    self.close(self._refusal)
         if refusal is not None:
             deliver_outcome(callback, not_sent(refusal()))
         elif is_first:

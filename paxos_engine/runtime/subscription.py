@@ -14,6 +14,7 @@ from paxos_engine.caller import check_callback, warn_caller
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.values import commands_of
 from paxos_engine.runtime.async_condition import AsyncCondition
+from paxos_engine.runtime.deadlock import join_unless_deadlocked
 from paxos_engine.runtime.failures import ClusterFailed
 
 _log = logging.getLogger(__name__)
@@ -164,7 +165,7 @@ class Subscription:
 
     def _join(self) -> None:
         if self._thread is not None and not self.is_calling:
-            self._thread.join()
+            join_unless_deadlocked(self._thread)
 
     def _start_callback(
         self, callback: Callable[[ChosenCommand | StateReached], None] | None

@@ -73,7 +73,7 @@ class WaitGuard:
         self._awaits_start = True
         self._creator = threading.get_ident()
         self._reminder: threading.Timer | None = None
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
 
     def on_submit(self) -> None:
         """Log a reminder with the caller's line, unless the cluster is started soon."""
@@ -87,10 +87,11 @@ class WaitGuard:
             if self._awaits_start and self._reminder is None:
                 site = call_site()
                 text = f"{site.file}:{site.line}: {waiter} waits, because {NOT_STARTED}"
-                self._reminder = threading.Timer(REMINDER_SECONDS, _log.warning, ("%s", text))
-                self._reminder.name = "paxos-reminder"
-                self._reminder.daemon = True
-                self._reminder.start()
+                reminder = threading.Timer(REMINDER_SECONDS, _log.warning, ("%s", text))
+                reminder.name = "paxos-reminder"
+                reminder.daemon = True
+                reminder.start()
+                self._reminder = reminder  # only now can a signal handler join it
 
     def before_wait(self) -> None:
         """Warn at the caller's line if it is about to wait in vain."""

@@ -145,7 +145,7 @@ class Trace:
         self._sinks: tuple[Callable[[Entry], None], ...] = ()
         self._hooks: tuple[Callable[[Entry], None], ...] = ()
         self._has_published = False
-        self._readers_lock = threading.Lock()  # guards attach and detach, not publish
+        self._readers_lock = threading.RLock()  # guards attach and detach, not publish
 
     @property
     def header(self) -> Header:

@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 import logging
+import queue
 import threading
 import time
+from functools import partialmethod
+from types import SimpleNamespace
 
 import pytest
 
 from paxos_engine import ClusterConfig
+from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.leading.election import Timing
+from paxos_engine.runtime import failures, lifecycle
 from paxos_engine.runtime.assembly import Assembly
 from paxos_engine.runtime.failures import Failures
 from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, submit_all, until
@@ -16,9 +22,9 @@ from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, submit_all, until
 RETAIN = 20
 
 
-def small_cluster():
+def small_cluster(**options):
     fast = {"election_timeout": 0.2, "heartbeat_every": 0.02}
-    return new_cluster(ClusterConfig(3, 3, retain=RETAIN, snapshot_every=5, **fast))
+    return new_cluster(ClusterConfig(3, 3, retain=RETAIN, snapshot_every=5, **fast, **options))
 
 
 def fill_log(cluster):
@@ -123,6 +129,118 @@ def test_a_handler_may_stop_the_cluster(handler):
         fill_log(cluster)
         assert has_stopped.wait(WAIT_TIMEOUT)
     assert not cluster.failures
+
+
+def stop_in_handler(cluster, handler, begin_outage, then):
+    """Let the warning's handler stop the cluster, and return what it then gets from `then()`."""
+    outcomes = []
+    has_begun = threading.Event()
+
+    def emit(record):
+        if record.threadName == "paxos-warning":
+            has_begun.wait(WAIT_TIMEOUT)
+            cluster.stop()
+            outcomes.append(then())
+
+    handler.emit = emit
+    begin_outage(cluster)
+    has_begun.set()
+    until(lambda: outcomes)
+    return outcomes[0]
+
+
+@each_outage
+@pytest.mark.real_time
+def test_a_handler_that_stops_the_cluster_ends_although_a_callback_logs(
+    begin_outage, handler, monkeypatch
+):
+    def begin(cluster):
+        begin_outage(cluster)
+        cluster.submit_then("incr n", logging.getLogger("paxos_engine").warning)
+
+    monkeypatch.setattr(lifecycle, "HANDLER_STOP_SECONDS", 2 * WAIT_TIMEOUT)
+    with small_cluster() as cluster:
+        assert not stop_in_handler(
+            cluster, handler, begin, cluster._parts.lifecycle._stopped.is_set
+        )
+    assert not cluster.unanswered
+
+
+@pytest.mark.real_time
+def test_a_handler_that_stops_the_cluster_ends_although_a_callback_needs_its_own_lock(
+    handler, monkeypatch
+):
+    has_returned = threading.Event()
+
+    def begin(cluster):
+        fill_log(cluster)
+        cluster.submit_then("incr n", lambda outcome: has_returned.wait(2 * WAIT_TIMEOUT))
+
+    monkeypatch.setattr(lifecycle, "HANDLER_STOP_SECONDS", 0.1)
+    with small_cluster() as cluster:
+        stop_in_handler(cluster, handler, begin, has_returned.set)
+
+
+@pytest.mark.real_time
+def test_a_handler_does_not_wait_for_itself_and_can_reopen_the_directory(
+    handler, monkeypatch, tmp_path
+):
+    def reopen():
+        with small_cluster(data_dir=tmp_path) as reopened:
+            handler.emit = id
+            return reopened.failures
+
+    patiently = partialmethod(Failures.await_warnings, 2 * WAIT_TIMEOUT)
+    monkeypatch.setattr(Failures, "await_warnings", patiently)
+    monkeypatch.setattr(lifecycle, "HANDLER_STOP_SECONDS", 2 * WAIT_TIMEOUT)
+    with small_cluster(data_dir=tmp_path) as cluster:
+        assert stop_in_handler(cluster, handler, fill_log, reopen) == ()
+
+
+def test_all_warnings_share_one_timeout(monkeypatch):
+    waits = []
+    unfinished = SimpleNamespace(wait=lambda timeout: waits.append(max(0, timeout)))
+    monkeypatch.setattr(failures, "time", SimpleNamespace(monotonic=lambda: sum(waits)))
+    watched = Failures(ProtocolConfig(), id)
+    watched._warnings += [unfinished] * 3
+    watched.await_warnings()
+    assert waits == [2, 0, 0]
+
+
+@pytest.mark.real_time
+def test_the_warning_comes_before_the_reply_that_fills_the_log(handler, monkeypatch):
+    records = []
+
+    def emit(record):
+        time.sleep(0.02)
+        cluster.recover("A1")  # the node must not keep this waiting
+        records.append(record)
+
+    handler.emit = emit
+    monkeypatch.setattr(failures, "WARNING_SECONDS", WAIT_TIMEOUT)
+    with small_cluster() as cluster:
+        patient = ProtocolConfig(3, 3, retain=RETAIN, timing=Timing(election_timeout=WAIT_TIMEOUT))
+        cluster._parts.failures._config = patient
+        cluster.crash("L1")
+        cluster.crash("L2")
+        at_reply = queue.Queue()
+        kept = 0
+        while kept <= RETAIN:
+            cluster.submit_then(
+                "incr n", lambda _: at_reply.put((cluster.kept("L3"), len(records)))
+            )
+            kept, warnings = at_reply.get(timeout=WAIT_TIMEOUT)
+        assert warnings == 1
+
+
+@pytest.mark.parametrize(("election_timeout", "seconds"), [(0.5, 0.05), (0.04, 0.01)])
+def test_a_node_waits_for_a_handler_once_and_too_briefly_for_a_takeover(election_timeout, seconds):
+    waits = []
+    watched = Failures(ProtocolConfig(timing=Timing(0.02, election_timeout)), id)
+    watched._local.started = SimpleNamespace(wait=waits.append)
+    watched.await_new_warning()
+    watched.await_new_warning()
+    assert waits == [pytest.approx(seconds)]
 
 
 @each_outage

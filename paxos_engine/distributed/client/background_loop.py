@@ -21,7 +21,8 @@ class BackgroundLoop:
     """Runs coroutines for any thread. Its own thread exists only while one of them runs."""
 
     def __init__(self) -> None:
-        self._lock = threading.Lock()
+        self.thread: threading.Thread | None = None  # the latest
+        self._lock = threading.RLock()
         self._loop: asyncio.AbstractEventLoop | None = None
         self._running = 0
         self._tasks: set[asyncio.Task[None]] = set()  # a loop refers to its tasks only weakly
@@ -31,9 +32,10 @@ class BackgroundLoop:
         with self._lock:
             if self._loop is None:
                 loop = asyncio.SelectorEventLoop()
-                threading.Thread(
+                self.thread = threading.Thread(
                     target=_run, args=[loop], name="paxos-history", daemon=True
-                ).start()
+                )
+                self.thread.start()
                 self._loop = loop
             self._running += 1
             self._loop.call_soon_threadsafe(self._create_task, work)
@@ -84,6 +86,7 @@ class GreenletLoop:
     """
 
     def __init__(self) -> None:
+        self.thread = None
         self._pid = os.getpid()
 
     def start(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:

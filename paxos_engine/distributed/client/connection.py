@@ -83,7 +83,7 @@ class Connection:
         from paxos_engine.distributed.client.failure_monitor import FailureMonitor
         from paxos_engine.distributed.client.submitter import Submitter
 
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._subscriptions: weakref.WeakSet[RemoteSubscription] = weakref.WeakSet()
         self._fetch_loop: BackgroundLoop | None = None  # on first use: asyncio is slow to import
         self._monitor = FailureMonitor(self._spec, self._key)

@@ -29,7 +29,7 @@ class FailureMonitor:
     def __init__(self, spec: ClusterSpec, key: ClusterKey) -> None:
         self._spec = spec
         self._key = key
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._closed = False
         self._clients: dict[str, RpcClient] = {}  # opened on first use
         self._close_clients = weakref.finalize(self, _close_all, self._clients)

@@ -35,6 +35,7 @@ from paxos_engine.distributed.rpc import (
 )
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.runtime.async_condition import AsyncCondition
+from paxos_engine.runtime.deadlock import waits_for_caller
 from paxos_engine.runtime.failures import ClusterFailed
 from paxos_engine.runtime.subscription import (
     ChosenCommand,
@@ -92,6 +93,7 @@ class RemoteSubscription(Subscription):
         super().__init__(logs=list, from_instance=from_instance)
         first = PRESENT if from_instance == "now" else from_instance
         self._fetcher = _Fetcher(first, answered, monitor, loop, self._changed, is_exempt)
+        self._loop = loop
         self._stop_fetcher = weakref.finalize(self, self._fetcher.stop)
         loop.start(partial(self._fetcher.run, spec, key, leaders or spec.leaders))
         self._start_callback(callback)
@@ -156,8 +158,11 @@ class RemoteSubscription(Subscription):
 
     def join(self) -> None:
         """Wait until fetching has ended and the callback has had every command."""
-        with self._changed:
-            self._changed.wait_for(lambda: self._fetcher.has_ended)
+        while not self._fetcher.has_ended:
+            with self._changed:
+                self._changed.wait_for(lambda: self._fetcher.has_ended, CHECK_SECONDS)
+            if self._loop.thread and waits_for_caller(self._loop.thread):
+                return
         self._join()
 
     def _refuse_fork(self) -> None:

@@ -40,6 +40,7 @@ from paxos_engine.roles.clients.client import check_value
 from paxos_engine.roles.clients.flow import MAX_WINDOW
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ConfigError
+from paxos_engine.runtime.deadlock import join_unless_deadlocked
 from paxos_engine.runtime.failures import ClusterFailed, NotSent, OutcomeUnknown, not_sent
 from paxos_engine.runtime.submissions import (
     PROGRAM_EXITS,
@@ -131,7 +132,7 @@ class Submitter:
         self._next_number = 0
         self._available_at = 0.0  # when a client node was last ready or on standby
         self._ready_at = time.monotonic()  # when one was last ready
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._closed = False
         self._is_released = False
         self._pid = os.getpid()
@@ -184,7 +185,7 @@ class Submitter:
                 self._closed = True
                 self._wake()
         if not self.is_calling:
-            self._thread.join()
+            join_unless_deadlocked(self._thread)
 
     def release(self) -> None:
         """End the thread once every command has its outcome. A finalizer may call this."""

@@ -1,0 +1,73 @@
+"""`Connection.close` ends wherever a signal has come."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+import pytest
+
+from paxos_engine import connect
+from paxos_engine.runtime import deadlock
+from tests.distributed.harness import LocalCluster, wait_for
+from tests.runtime.driving import WAIT_TIMEOUT
+from tests.runtime.interrupting import at_each_line, interrupted_at, result_in_time
+
+pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
+
+CALLS = {
+    "submit": lambda it: it.futures.append(it.connection.submit("incr n")),
+    "subscribe": lambda it: it.connection.subscribe(id).close(),
+    "get": lambda it: it.subscription.get(0.001),
+    "close": lambda it: it.connection.close(),
+}
+
+
+@pytest.fixture(scope="module")
+def directory(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("interrupted") / "cluster"
+    with LocalCluster(folder, on_thread=True, leaders=1, acceptors=1):
+        yield folder
+
+
+@pytest.fixture(autouse=True)
+def _quick_polls(monkeypatch):
+    monkeypatch.setattr(deadlock, "POLL_SECONDS", 0.005)
+
+
+def call_and_close(directory, call, interruption):
+    """Make a call in the context `interruption(connection)`. Every command must get its outcome."""
+    with connect(directory) as connection:
+        program = SimpleNamespace(connection=connection, futures=[])
+        program.subscription = connection.subscribe()
+        with interruption(connection):
+            call(program)
+    assert all(future.done() for future in program.futures)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", CALLS)
+def test_close_ends_at_every_line_of_a_call(name, directory):
+    places = {}
+    call_and_close(directory, CALLS[name], lambda connection: at_each_line(places.setdefault))
+    assert places
+    for place in places:
+
+        def interruption(connection, place=place):
+            return interrupted_at(place, connection.close)
+
+        result_in_time(call_and_close, directory, CALLS[name], interruption)
+
+
+def test_close_ends_while_its_caller_holds_up_the_commands_and_all_subscriptions(directory):
+    commands = []
+    with connect(directory) as connection:
+        read = connection.subscribe()
+        connection.subscribe(commands.append)
+        last = connection.submit("set k v").result(WAIT_TIMEOUT).instance
+
+        def close_with_the_locks():
+            with connection._submitter._lock, read._changed, connection._fetch_loop._lock:
+                connection.close()
+
+        result_in_time(close_with_the_locks)
+        wait_for(lambda: commands and commands[-1].instance >= last)

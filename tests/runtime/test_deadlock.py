@@ -1,0 +1,214 @@
+"""`stop` ends wherever a signal has come, and waits unless stopping needs the caller's lock."""
+
+from __future__ import annotations
+
+import gc
+import logging
+import signal
+import threading
+import time
+from concurrent import futures
+from contextlib import nullcontext, suppress
+from types import SimpleNamespace
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown
+from paxos_engine.runtime import deadlock
+from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.interrupting import at_each_line, interrupted_at, result_in_time
+
+pytestmark = [pytest.mark.real_time, pytest.mark.filterwarnings("ignore::RuntimeWarning")]
+
+FAST = {"election_timeout": 0.1, "heartbeat_every": 0.02}
+
+CALLS = {
+    "submit": lambda it: it.futures.append(it.cluster.submit("incr n")),
+    "submit_then": lambda it: it.cluster.submit_then("incr n", id),
+    "result": lambda it: it.futures[0].result(0),
+    "cancel": lambda it: it.futures[0].cancel(),
+    "wait": lambda it: futures.wait(it.futures, 0),
+    "give_up": lambda it: it.cluster.give_up(),
+    "subscribe": lambda it: it.cluster.subscribe(id, from_instance="now"),
+    "get": lambda it: it.subscription.get(0.001),
+    "close": lambda it: it.subscription.close(),
+    "new_disk": lambda it: it.cluster.new_disk("A1"),
+    "wipe": lambda it: it.cluster.wipe("L1"),
+    "recover": lambda it: it.cluster.recover("A2"),
+    "fail": lambda it: it.cluster.fail("A3"),
+    "pause": lambda it: it.cluster.pause("A3"),
+    "crash": lambda it: it.cluster.crash("A3"),
+    "write_off": lambda it: it.cluster.write_off("L1"),
+    "fill_gaps": lambda it: it.cluster.fill_gaps(),
+    "history": lambda it: it.cluster.history("L2"),
+    "status": lambda it: it.cluster.status("L2"),
+    "faults": lambda it: it.cluster.faults.cut("L2", "A3"),
+    "reader": lambda it: it.cluster.trace.reader().close(),
+    "past": lambda it: it.cluster.past.oldest,
+    "stop": lambda it: it.cluster.stop(),
+}
+
+
+@pytest.fixture(autouse=True)
+def _quick_polls(monkeypatch):
+    monkeypatch.setattr(deadlock, "POLL_SECONDS", 0.005)
+
+
+def has_stopped(cluster):
+    return cluster._parts.lifecycle._stopped.is_set()
+
+
+def call_and_stop(call, interruption, is_started):
+    """Make a call in the context `interruption(cluster)`. Every command must get its outcome."""
+    cluster = Cluster(ClusterConfig(2, 5, past_bytes=1 << 20))
+    program = SimpleNamespace(cluster=cluster, subscription=cluster.subscribe(), futures=[])
+    if is_started:
+        cluster.start()
+        cluster.wipe("A1")
+        cluster.fail("A2")
+        cluster.crash("L1")
+        program.futures.append(cluster.submit("incr n"))
+    with suppress(RuntimeError, TimeoutError, OutcomeUnknown), interruption(cluster):
+        call(program)
+    cluster.stop()
+    assert has_stopped(cluster)
+    assert all(future.done() for future in program.futures)
+    assert not cluster.failures
+
+
+def stop_at_every_line(call, *, is_started=True):
+    places = {}
+    call_and_stop(call, lambda cluster: at_each_line(places.setdefault), is_started)
+    assert places
+    for place in places:
+
+        def interruption(cluster, place=place):
+            return interrupted_at(place, cluster.stop)
+
+        result_in_time(call_and_stop, call, interruption, is_started)
+
+
+@pytest.mark.quick_one_in(len(CALLS))
+@pytest.mark.parametrize("name", CALLS)
+def test_stop_ends_at_every_line_of_a_call(name):
+    stop_at_every_line(CALLS[name])
+
+
+def test_stop_ends_at_every_line_of_a_submit_before_the_start():
+    stop_at_every_line(CALLS["submit"], is_started=False)
+
+
+def test_a_handler_may_submit_at_every_line_of_submit():
+    places = {}
+    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        with at_each_line(places.setdefault):
+            future = cluster.submit("incr n")
+        future.result(WAIT_TIMEOUT)
+
+        def submit_twice(place):
+            submitted = []
+            with interrupted_at(place, lambda: submitted.append(cluster.submit("incr n"))):
+                submitted.append(cluster.submit("incr n"))
+            return [future.result().result for future in submitted]
+
+        counts = [int(count) for place in places for count in result_in_time(submit_twice, place)]
+    assert sorted(counts) == list(range(2, 2 + 2 * len(places)))
+
+
+HELD_BY_A_CALL = {
+    "submit": lambda it: it.cluster._parts.submissions._lock,
+    "new_disk": lambda it: it.cluster._parts.new_disks._lock,
+    "get": lambda it: it.subscription._changed,
+    "result": lambda it: it.future._condition,
+    "recover": lambda it: it.cluster._parts.write_offs.lock,
+    "reader": lambda it: it.cluster.trace._readers_lock,
+    "past": lambda it: it.cluster.past._lock,
+}
+
+
+@pytest.mark.parametrize("on_disk", [False, True])
+@pytest.mark.parametrize("name", HELD_BY_A_CALL)
+def test_the_cluster_stops_in_the_background_if_it_needs_the_callers_lock(name, on_disk, tmp_path):
+    config = ClusterConfig(1, 1, past_bytes=1 << 20, data_dir=tmp_path if on_disk else None)
+    cluster = Cluster(config).start()
+    cluster.fail("A1")
+    future = cluster.submit("incr n")
+    future.add_done_callback(lambda _: cluster.recover("A1"))
+    program = SimpleNamespace(cluster=cluster, subscription=cluster.subscribe(), future=future)
+
+    def stop_with_the_lock():
+        with HELD_BY_A_CALL[name](program):
+            cluster.faults.heal()  # an event, which the past has to take
+            cluster.stop()
+            cluster.stop()  # this one also waits for the first
+            return has_stopped(cluster)
+
+    assert not result_in_time(stop_with_the_lock)
+    until(lambda: has_stopped(cluster))
+    assert future.done()
+    assert gc.isenabled()
+
+
+class SlowSubscriber:
+    """Has a lock, which its callback does not take."""
+
+    def __init__(self):
+        self.lock = threading.RLock()
+        self.commands = []
+
+    def on_command(self, command):
+        time.sleep(20 * deadlock.POLL_SECONDS)
+        self.commands.append(command)
+
+
+@pytest.mark.parametrize(
+    "held",
+    [
+        pytest.param(lambda cluster, subscriber: nullcontext(), id="no lock"),
+        pytest.param(lambda cluster, subscriber: cluster._parts.write_offs.lock, id="recover"),
+        pytest.param(lambda cluster, subscriber: cluster.faults._lock, id="faults"),
+        pytest.param(lambda cluster, subscriber: subscriber.lock, id="the program's"),
+    ],
+)
+def test_stop_waits_for_a_slow_subscriber_if_nothing_needs_the_callers_lock(held):
+    subscriber = SlowSubscriber()
+    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        cluster.subscribe(subscriber.on_command)
+        futures.wait([cluster.submit("incr n") for _ in range(3)])
+        with held(cluster, subscriber):
+            cluster.stop()
+        assert len(subscriber.commands) == 3
+
+
+def test_stop_waits_although_another_cluster_needs_the_callers_lock():
+    subscriber = SlowSubscriber()
+    config = ClusterConfig(1, 1, **FAST)
+    with Cluster(config) as cluster, Cluster(config) as other:
+        cluster.subscribe(subscriber.on_command)
+        futures.wait([cluster.submit("incr n") for _ in range(3)])
+        with other._parts.submissions._lock:
+            other.submit("incr n")
+            cluster.stop()
+        assert len(subscriber.commands) == 3
+
+
+def test_a_thread_that_only_passes_the_callers_lock_is_no_deadlock(monkeypatch):
+    places = iter([("frame", 2), ("frame", 4)])
+    monkeypatch.setattr(deadlock, "_blocked_place", lambda thread_id: next(places))
+    assert not deadlock.waits_for_caller(threading.current_thread())
+
+
+def test_stop_ends_if_a_signal_comes_while_the_program_logs_and_a_callback_logs_too():
+    logger = logging.Logger("program")
+    handler = logging.Handler()
+    handler.emit = lambda record: record.msg == "busy" and signal.raise_signal(signal.SIGUSR1)
+    logger.addHandler(handler)
+    with Cluster(ClusterConfig(1, 1)) as cluster:
+        cluster.fail("A1")
+        cluster.submit_then("incr n", logger.warning)
+        previous = signal.signal(signal.SIGUSR1, lambda number, frame: cluster.stop())
+        try:
+            logger.warning("busy")
+        finally:
+            signal.signal(signal.SIGUSR1, previous)
+        until(lambda: has_stopped(cluster))
