@@ -11,6 +11,7 @@ from typing import Final
 
 from paxos_engine.caller import user_path
 from paxos_engine.checks.design_choices import WEAKER_SERVICES
+from paxos_engine.checks.history import LEARNED_IS_CHOSEN
 from paxos_engine.checks.judgement import Departure, Judgement, Proof
 from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
 from paxos_engine.checks.linearization_search import NotDecided
@@ -99,6 +100,8 @@ def judge_recording(
     if first_gap and judgement.why_unchecked == first_gap:
         judgement.why_unchecked += f" ({SEQ_RULE})"
     judgement.violations = checker.violations
+    if checker.unordered and judgement.violations:
+        judgement.violations = _without_false_blame(*judgement.violations)
     judgement.leads = checker.leads
     judgement.omitted_violations = checker.omitted_violations
     _add_coverage(judgement, checker, recording)
@@ -110,6 +113,17 @@ def judge_recording(
     judgement.chosen_before_violation = checker.chosen_before_violation
     _add_evidence(judgement, checker, read, votes_only=votes_only)
     return judgement
+
+
+def _without_false_blame(first: Violation, *later: Violation) -> list[Violation]:
+    """Lead with two chosen values, if `first` blames a node for learning one of them."""
+    blamed = dict(first.fields)
+    for found in later if first.rule == LEARNED_IS_CHOSEN else ():
+        fields = dict(found.fields)
+        is_double = found.kind == "two values" and fields["instance"] == blamed.get("instance")
+        if is_double and blamed.get("value") in (fields["value"], fields["other"]):
+            return [found, *(other for other in later if other is not found)]
+    return [first, *later]
 
 
 def _add_coverage(judgement: Judgement, checker: RecordingChecker, recording: Recording) -> None:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import gzip
+import itertools
 import json
 import random
 
 import pytest
 
 from paxos_engine import judge_trace
+from paxos_engine.checks.safety import MAX_VIOLATIONS
 from paxos_engine.checks.voting import instances, plain_form
 from paxos_engine.checks.voting.plain_form import ClusterSizeError
 from paxos_engine.trace.recording.plain.lines import is_plain_log
@@ -162,6 +164,44 @@ def test_a_second_run_under_the_same_ballot_is_named_as_a_possible_cause():
 def test_no_causes_are_named_unless_a_node_surely_contradicts_itself(files):
     judgement = judged_plain(*files)
     assert (judgement.verdict, judgement.plain.possible_causes) == ("violated", "")
+
+
+def in_each_order_of_files(lines):
+    """Yield the judgements of a log with a file for each node."""
+    files = [[line for line in lines if line["node"] == node] for node in "abc"]
+    return itertools.starmap(judged_plain, itertools.permutations(files))
+
+
+@pytest.mark.parametrize(
+    ("count", "second_deciders"), [(1, ""), (1, "b"), (1, "c"), (MAX_VIOLATIONS + 1, "")]
+)
+def test_a_decision_with_a_quorum_is_not_blamed_in_any_order_of_files(count, second_deciders):
+    lines = []
+    for instance in range(count):
+        lines += accepted("ac", 1, "x", instance) + decided("a", "x", instance)
+        lines += accepted("ab", 2, "y", instance) + decided(second_deciders, "y", instance)
+    leads = {kinds(judgement)[0] for judgement in in_each_order_of_files(lines)}
+    assert "two values" in leads
+    assert leads <= {"two values", "overrules chosen"}
+
+
+@pytest.mark.parametrize(("value", "instance"), [("z", 0), ("x", 1)])
+def test_a_decision_without_a_quorum_is_still_blamed_beside_two_values(value, instance):
+    first = decided("a", value, instance) + accepted("ab", 2, "y", instance)
+    second = accepted("ab", 2, "y") + accepted("cd", 1)
+    judgement = judged_plain(first, second, acceptors=4, phase2=2)
+    assert kinds(judgement)[0] == "learned another"
+    assert "two values" in kinds(judgement)
+
+
+def test_one_file_takes_a_vote_after_any_own_decision_for_a_copy():
+    lines = decided("a") + decided("b", "y") + promised("b", 2) + accepted("b", 1)
+    assert kinds(judged_plain(lines)) == ["learned two"]
+
+
+def test_one_file_blames_a_decision_that_came_before_its_quorum():
+    lines = accepted("ab", 1, "y") + decided("d") + accepted("bc", 2)
+    assert kinds(judged_plain(lines)) == ["learned another", "overrules chosen", "two values"]
 
 
 def test_a_disagreement_counts_even_beside_a_malformed_line():

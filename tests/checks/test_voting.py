@@ -5,13 +5,28 @@ from __future__ import annotations
 import random
 from math import inf
 
+import pytest
+
 from paxos_engine import Recording
 from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.checks.voting import instances
 from paxos_engine.checks.voting.promises import RangePromises
 from paxos_engine.checks.voting.records import Record
 from tests.checks.foreign_logs import judged, judged_files, outcome
-from tests.checks.log_builder import HIGH, LOW, MID, NONE, Log, X, Y, cases, chosen, vote, voted
+from tests.checks.log_builder import (
+    GET,
+    HIGH,
+    LOW,
+    MID,
+    NONE,
+    Log,
+    X,
+    Y,
+    cases,
+    chosen,
+    vote,
+    voted,
+)
 from tests.trace.other_program import LEADERS, by_process, encoded
 
 TOP = [3, "L1"]
@@ -101,6 +116,21 @@ def test_what_rests_on_absent_lines_is_a_violation_only_in_a_known_order():
         assert outcome(judgement) == "not checked"
         assert "unless a file is missing or cut short" in judgement.why_unchecked
         assert judgement.proof
+
+
+@pytest.mark.parametrize(
+    ("value", "instance", "lead"),
+    [(X, 1, "two values"), (GET, 1, "learned another"), (X, 2, "learned another")],
+    ids=["a right decision", "a third value", "another instance"],
+)
+def test_two_values_lead_if_a_blamed_decision_finds_its_quorum_later(value, instance, lead):
+    log = Log().submit(GET).propose(HIGH, Y, voters="A1 A2")
+    log.propose(HIGH, Y, instance, voters="A1 A2" if instance == 2 else "")
+    log.add("L1", "decided", instance=instance, value=value).propose(LOW, voters="A1 A3")
+    assert judged(log.lines, votes_only=True).violations[0].kind == "learned another"
+    judgement = by_files(log)
+    assert judgement.violations[0].kind == lead
+    assert [found.kind for found in judgement.violations].count("two values") == 1
 
 
 def test_a_missing_vote_is_named_although_the_results_cannot_be_checked():

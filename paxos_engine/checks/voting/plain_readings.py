@@ -114,6 +114,7 @@ class Readings:
         """
         rules = VotingRules(self._acceptors, self._phase2, hash(NO_OP))
         rules.is_ordered = False
+        rules.has_several_files = self._log.has_several_files
         reading = Reading(rules)
         current_file: dict[str, str] = {}
         for place, line, is_known in self._lines(is_lenient=is_lenient):
@@ -170,6 +171,9 @@ class Readings:
                 continue
             if not reading.violations:
                 reading.chosen_before_violation = reading.rules.chosen
+            elif self._log.has_several_files and finding.excuses(reading.violations[0]):
+                reading.violations[0] = finding  # the decision's votes were in a later file
+                continue
             if len(reading.violations) < MAX_VIOLATIONS:
                 reading.violations.append(finding)
             else:

@@ -121,3 +121,10 @@ class Finding(NamedTuple):
         """The positions of all records that show it, in order."""
         other = self.other or self.record
         return tuple(sorted({self.record.position, other.position, *self.votes}))
+
+    def excuses(self, blame: Finding) -> bool:
+        """Return whether this shows that a decision which `blame` accuses has had a quorum."""
+        if self.kind != "two values" or self.other is None or blame.rule != LEARNED_IS_CHOSEN:
+            return False
+        chosen = (self.record.value, self.other.value)
+        return blame.instance == self.instance and blame.record.value in chosen

@@ -44,6 +44,7 @@ class VotingRules:
         findings: what was found since the caller last emptied this list.
         is_ordered: whether the records come in the order in which they happened. If not, only
             those of one process do. It may become False at any time.
+        has_several_files: whether the first decision that is read may be a later one.
         process_of: the process of each node. A node that is not listed is a process of its own.
         chosen: the number of instances with a chosen value.
     """
@@ -53,6 +54,7 @@ class VotingRules:
     ) -> None:
         self.findings: list[Finding] = []
         self.is_ordered = True
+        self.has_several_files = False
         self.process_of: Mapping[str, str] = {}
         self.chosen = 0
         self.instances = Instances()
@@ -125,9 +127,10 @@ class VotingRules:
         state = self.instances.open(instance)
         if state is None:
             return
-        state.deciders.add(decision.node)
         first = state.decision
         state.decision = first or decision
+        if state.decision.value == decision.value or not self.has_several_files:
+            state.deciders.add(decision.node)  # its votes for the first decision are now copies
         chosen = state.tallies.get(state.chosen)
         if chosen and chosen.first.value != decision.value:
             self.findings.append(_overruled("learned another", instance, decision, chosen))

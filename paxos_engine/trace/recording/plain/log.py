@@ -82,6 +82,7 @@ class PlainLog:
         self.deciders: dict[str, list[str]] = {}
         self.values = ValueCount()
         self.has_instances = False
+        self.has_several_files = len(files) > 1
         self.ambiguous_promise: PlainLocation | None = None
         self.unread_instance: tuple[PlainLocation, str] | None = None
         self.first_address: PlainLocation | None = None
@@ -143,7 +144,7 @@ class PlainLog:
         return line.lookalike
 
     def _numbered(self, name: str) -> Iterator[tuple[PlainLocation, bytes]]:
-        shown = name if len(self._files) > 1 else ""
+        shown = name if self.has_several_files else ""
         names = list(self._files)
         start = sum(self._lengths[earlier] for earlier in names[: names.index(name)])
         wrapper = self.wrapping.wrappers.get(name)
@@ -187,7 +188,7 @@ class PlainLog:
                         has_prefix = not text.startswith(b"{")
                 length = place.line
         except DamagedFile as error:
-            shown = name if len(self._files) > 1 else ""
+            shown = name if self.has_several_files else ""
             self.damage = self.damage or Damage(length + 1, str(error), shown)
         self._lengths[name] = length
 
