@@ -30,6 +30,7 @@ COMMITS = {
     "1.6.1": "5338f3f",
     "1.6.2": "3d1ee96",
     "1.6.3": "ada6a73",
+    "1.6.4": "d443e41",
 }
 """The commit whose code wrote each folder. Two commits were released as 0.1.0."""
 
