@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Container, Iterator
 from typing import Final
 
 from rich.cells import cell_len
 
 from paxos_engine import CellState, ClusterView, Command, NoOp, Value
+from paxos_engine.trace.view.reachability import votes_needed
 from paxos_tui.picture.columns import NARROW, Columns
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped
 from paxos_tui.picture.value_names import rival_values, value_label
@@ -20,6 +22,7 @@ SHARE: Final = "n%"
 """Stands for the percentages of stretches in the legend."""
 
 DUPLICATE_REMARKS: Final = ("a duplicate: does nothing", "duplicate: no effect", "duplicate")
+DIVIDED_REMARKS: Final = ("open: proposal numbers differ", "open: numbers differ", "numbers differ")
 
 NOT_SEEN = "before this recording: not seen"
 GONE = "no longer kept: go back to see it"
@@ -97,17 +100,26 @@ def row_glyphs(
 def _other_numbers(
     view: ClusterView, instance: int, which: int, columns: Columns
 ) -> Iterator[tuple[str, str]]:
-    """Yield each node with another value than the row's or an older number, and its number."""
+    """Yield each node whose value or number differs from the rest of the row, and its number."""
     if columns.step <= NARROW:
         return
     chosen = view.chosen_values(instance)
     shown = _row_value(view, instance, which)
+    is_divided = not chosen and has_divided_votes(view, instance, shown)
     for name in columns.positions:
         cell = view.cell(name, instance)
         if cell.number is not None and (cell.state in HOLDS or cell.state is CellState.PROPOSED):
             is_older = bool(chosen) and cell.number < chosen[which][0]
-            if is_older or (shown is not None and cell.value != shown):
+            if is_older or is_divided or (shown is not None and cell.value != shown):
                 yield name, str(cell.number)
+
+
+def has_divided_votes(view: ClusterView, instance: int, shown: Value | None = None) -> bool:
+    """Return whether an open row of `shown` has a quorum of squares, but not under one number."""
+    drawn = {it.name: cell_glyph(view, it.name, instance, GLYPHS, shown) for it in view.acceptors}
+    voters = [name for name, (glyph, _) in drawn.items() if glyph == GLYPHS.accepted]
+    votes = Counter(view.cell(name, instance).number for name in voters)
+    return max(votes.values(), default=0) < votes_needed(view) <= len(voters)
 
 
 def instance_legend(used: Container[str], glyphs: Glyphs, width: int, *, verbose: bool) -> str:
@@ -192,7 +204,7 @@ def _label(
     if value is None:
         candidate = view.candidate(instance)
         text = Quoted(f"{value_label(candidate, rivals)}?" if candidate is not None else "")
-        remark = "outcome not seen" if view.is_incomplete(instance) else "open"
+        remark = _open_remark(view, instance, width - cell_len(text) - 2)
         return _value_with_remark(text, "accepted", remark, "gap", width)
     if isinstance(value, Command) and value in view.done_before(instance):
         return _duplicate_label(value_label(value, rivals), width)
@@ -207,6 +219,14 @@ def _label(
     elif under is not None and isinstance(value, NoOp):
         remark = "fills a gap"
     return _value_with_remark(value_label(value, rivals), "strong", remark, paint, width)
+
+
+def _open_remark(view: ClusterView, instance: int, room: int) -> str:
+    """Return the remark on a row without a chosen value. A reason must fit into `room` cells."""
+    if view.is_incomplete(instance):
+        return "outcome not seen"
+    remarks = DIVIDED_REMARKS if has_divided_votes(view, instance, view.candidate(instance)) else ()
+    return next((remark for remark in remarks if len(remark) <= room), "open")
 
 
 def _duplicate_label(text: str, width: int) -> list[Part]:

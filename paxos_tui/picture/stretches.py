@@ -14,7 +14,7 @@ from paxos_engine.trace.view.stretch import (
     describe_counts,
 )
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.instances import HOLDS, cell_glyph, numbered_canvas
+from paxos_tui.picture.instances import HOLDS, cell_glyph, has_divided_votes, numbered_canvas
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part, clipped, width_of
 from paxos_tui.picture.stretch_remarks import outage_remark, stretch_remarks
 from paxos_tui.picture.value_names import value_label
@@ -105,10 +105,13 @@ def _without_fresh_proposals(view: ClusterView, stretch: Stretch) -> Stretch:
 
 def _label(view: ClusterView, stretch: Stretch, width: int) -> list[Part]:
     """Return the fullest label that fits. Who was away matters more than proposal numbers."""
-    size = stretch.last - stretch.first + 1
+    instances = range(stretch.first, stretch.last + 1)
+    size = len(instances)
     origin = view.matrix.coverage.origins.span_of(stretch.first)
     settled = _without_fresh_proposals(view, stretch)
     counts = [describe_counts(settled), describe_counts(settled, with_numbers=False)]
+    if stretch.open == size and all(has_divided_votes(view, it) for it in instances):
+        counts = [f"{size:,} open: numbers differ"]
     if origin is None or origin.last < stretch.last or outage_remark(view, stretch.first):
         remarks = stretch_remarks(view, stretch)
     elif origin.label == NO_OP:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import math
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from itertools import zip_longest
 from typing import NamedTuple
 
 from paxos_engine.faults.rules import CALM, FaultRules
 from paxos_engine.roles import events as ev
+from paxos_tui.picture.columns import NARROW
 from tests.tui.folding.log_oracle import TYPED, Line, instances_in
 
 SERIES = 10
@@ -18,6 +19,8 @@ SERIES = 10
 UNFILLED = ("open", "left to the next primary", "forgotten in a crash")
 
 LOSS = re.compile("lost|got none|no leader receives|before it can tell|…")
+
+DIVIDED = "numbers differ"
 
 OUTAGE = re.compile(r"No quorum|No leader")
 OUTAGE_AS_CAUSE = re.compile(r"waited.*: .*(acceptors|quorum|leader)")
@@ -52,6 +55,8 @@ class Facts:
         self.rules = CALM
         self._known = defaultdict(set)  # instances, by leader
         self._voters = defaultdict(set)  # by instance and number
+        self._votes = defaultdict(list)  # the events, by acceptor and instance
+        self._synced = defaultdict(int)  # the last mark on disk, by node
         self._quorum = 0
         self._header = None
 
@@ -73,6 +78,7 @@ class Facts:
 
     def read(self, entry):
         self._read_instances(entry)
+        self._read_votes(entry)
         match event := entry.event:
             case ev.Submitted() if not event.command.opens_session:
                 self.submitted_at[event.sequence] = entry.t
@@ -113,6 +119,53 @@ class Facts:
                 missed = set(range(1, event.applied + 1)) - self._known[entry.node]
                 self.recovered |= {(entry.node, instance) for instance in missed}
 
+    def _read_votes(self, entry):
+        match event := entry.event:
+            case ev.AcceptedValue():
+                self._votes[entry.node, event.instance].append(event)
+            case ev.Synced() | ev.Restarted():
+                self._synced[entry.node] = event.mark
+            case ev.Crashed() if event.kind != "crash":
+                kept = -1 if event.kind == "wipe" else self._synced[entry.node]
+                for (name, _), votes in self._votes.items():
+                    if name == entry.node:
+                        votes[:] = [vote for vote in votes if vote.mark <= kept]
+
+    def divided_numbers(self, instance):
+        """Return each acceptor's number, if a quorum has the newest value but under no one number.
+
+        Only votes on disk count. The result is empty if they are too few, or have chosen a value.
+        """
+        cast = {name: self._votes[name, instance] for name in self._header.acceptors}
+        latest = {name: votes[-1] for name, votes in cast.items() if votes}
+        if not latest:
+            return {}
+        value = max(latest.values(), key=lambda vote: vote.number).value
+        durable = {name: it for name, it in latest.items() if it.mark <= self._synced[name]}
+        numbers = {name: str(vote.number) for name, vote in durable.items() if vote.value == value}
+        tally = Counter(
+            number
+            for name, votes in cast.items()
+            for number in {vote.number for vote in votes if vote.mark <= self._synced[name]}
+        )
+        is_chosen = any(count >= self._quorum for count in tally.values())
+        return numbers if len(numbers) >= self._quorum and not is_chosen else {}
+
+    def numbers_voted(self, instance):
+        """Return the numbers of the acceptors' latest votes."""
+        cast = (self._votes[name, instance] for name in self._header.acceptors)
+        return {votes[-1].number for votes in cast if votes}
+
+    @property
+    def members(self):
+        """The leaders and acceptors, in the order of their columns."""
+        return [*self._header.leaders, *self._header.acceptors]
+
+    @property
+    def quorum(self):
+        """How many votes choose a value."""
+        return self._quorum
+
     def chosen_between(self, start, end):
         return {instance for instance, t in self.chosen_at.items() if start <= t <= end}
 
@@ -139,6 +192,7 @@ def disagreements(panes, facts):
     yield from _false_waits(panes, lines, facts)
     yield from _stale_warnings(panes, facts)
     yield from _wrong_outage(panes, facts)
+    yield from unexplained_squares(panes.table, facts)
     for name in re.findall(r"(L\d) (?:is )?primary\.", panes.status):
         is_alone = len(facts.claims.keys() - facts.down) == 1
         if is_alone and name != max(facts.claims, key=facts.claims.get):
@@ -274,3 +328,49 @@ def _wrong_outage(panes, facts):
             yield "the cluster can choose"
     elif not (OUTAGE.search(warnings) or OUTAGE_AS_CAUSE.search(warnings)):
         yield "the status line does not warn that the cluster cannot choose"
+
+
+def unexplained_squares(table, facts):
+    """Yield a sentence for each row that hides or invents votes under different numbers."""
+    for text in table[1:]:
+        if not (row := re.match(r"\W*#(\d+)(…?) ", text)):
+            continue
+        words = list(re.finditer(r"\S+", text))[1:]
+        cells = dict(zip(facts.members, words, strict=False))
+        label_x = words[len(cells)].start()
+        room = len(table[0]) - label_x
+        if row[2]:
+            yield from _unexplained_stretch(text, int(row[1]), facts)
+        else:
+            numbers = facts.divided_numbers(int(row[1]))
+            yield from _unexplained_instance(text, text[label_x:].rstrip(), room, numbers)
+            yield from _missing_numbers(text, cells, numbers)
+
+
+def _unexplained_stretch(text, first, facts):
+    if not (count := re.search(r"  (\d+) open", text)) or "chosen" in text:
+        if DIVIDED in text:
+            yield f"not all of these are open: {text}"
+        return
+    instances = range(first, first + int(count[1]))
+    if DIVIDED not in text and text.count("□") >= facts.quorum:
+        yield f"a quorum seems to have voted: {text}"
+    if DIVIDED in text and not all(len(facts.numbers_voted(it)) > 1 for it in instances):
+        yield f"some of these have votes under one number only: {text}"
+
+
+def _unexplained_instance(text, label, room, numbers):
+    if DIVIDED in label and not numbers:
+        yield f"the votes are too few, or have chosen a value: {text}"
+    could_say = len(label.removesuffix("open") + DIVIDED) <= room
+    if numbers and DIVIDED not in label and (could_say or not label.endswith("open")):
+        yield f"the votes have the numbers {numbers}: {text}"
+
+
+def _missing_numbers(text, cells, numbers):
+    first, second, *_ = cells.values()
+    step = second.start() - first.start()
+    for name, number in numbers.items():
+        is_wide = step > NARROW and step >= len(f"□{number} ")
+        if cells[name][0] != (f"□{number}" if is_wide else "□"):
+            yield f"{name} has voted under {number}: {text}"
