@@ -147,3 +147,21 @@ def test_a_disk_that_is_fast_again_is_not_labelled_slow() -> None:
 def test_an_acceptor_that_is_down_does_not_count_as_connected() -> None:
     run = fail(led(), 1, "A2").plan(2, groups=[["A1"]])
     assert list(active_faults(viewed(run.entries))) == ["SPLIT: 1 of 3 connected"]
+
+
+@pytest.mark.parametrize(
+    ("group", "down", "label"),
+    [
+        ("L1 A1", "A2", "SPLIT: 1 of 3 connected"),
+        ("L1 A1", "A2 A3", "SPLIT: L1 and A1 cut off"),
+        ("L1 A1", "A1 A2 A3", "SPLIT: 0 of 3 connected"),
+        ("L1 A1", "L2", "SPLIT: L1 and A1 cut off"),
+        ("L1 A1", "L1 L2", "SPLIT: 2 of 3 connected"),
+        ("L1 L2 A1", "", "SPLIT: L1, L2 and A1 cut off"),
+    ],
+)
+def test_a_split_is_counted_only_if_that_is_the_most_that_a_leader_reaches(
+    group, down, label
+) -> None:
+    run = fail(led().plan(1, groups=[group.split()]), 2, down)
+    assert list(active_faults(viewed(run.entries))) == [label]

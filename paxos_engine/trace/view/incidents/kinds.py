@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from paxos_engine.faults.profiles import PERFECT
 from paxos_engine.faults.rules import FaultRules, Link, count_links
+from paxos_engine.trace.view.reachability import Reachability
 from paxos_engine.trace.view.state import Topology
 from paxos_engine.trace.wording import counted, listed
 
@@ -82,9 +83,11 @@ def _few_names(nodes: tuple[str, ...]) -> str:
 
 def _split_label(fault: Condition, view: Topology) -> str:
     connected = [node for node in view.acceptors if node.name not in fault.nodes]
-    if len(connected) == len(view.acceptors):
-        return f"SPLIT: {_few_names(fault.nodes)} cut off"
     working = sum(node.may_take_part for node in connected)
+    # The count reads as the most that a leader reaches, which may be on another side.
+    reached = [len(Reachability(view).acceptors(it)) for it in view.leaders if it.takes_part]
+    if len(connected) == len(view.acceptors) or working != max(reached, default=working):
+        return f"SPLIT: {_few_names(fault.nodes)} cut off"
     return f"SPLIT: {working} of {len(view.acceptors)} connected"
 
 

@@ -244,7 +244,7 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
             await console.wait_for_question(reason)
             assert not faults.is_partitioned
         await console.type("L1 A1 | L2,A2")
-        await console.wait_for_text(" SPLIT: 3 of 5 connected ")
+        await console.wait_for_text(" SPLIT: L1, L2, A1 and A2 cut off ")
         assert faults.to_dict()["groups"] == [["A1", "L1"], ["A2", "L2"], ["A3", "A4", "A5"]]
         await console.press("h")
         assert not faults.is_partitioned
