@@ -40,7 +40,7 @@ POLL_INTERVAL: Final = 0.02
 
 
 class GapError(RuntimeError):
-    """No gap was made; the text gives the reason in one line."""
+    """No gap was made and filled; the text gives the reason in one line."""
 
 
 def check_can_make_gap(cluster: Cluster) -> None:
@@ -119,7 +119,7 @@ class _Attempt:
                 self._heal()
             self._recover_primary()
         if error := answer.exception():  # the user gave up, or the cluster stopped
-            raise GapError(f"no gap was made: {error}")
+            raise GapError(f"gave up on the gap: {error}")
         return self._filled
 
     async def _wait_for_room(self) -> None:
@@ -143,7 +143,7 @@ class _Attempt:
         deadline = self._cluster.now + seconds
         while not condition():
             if self._cluster.now > deadline:
-                raise GapError(f"there is no gap after {seconds:g} s: {failure}")
+                raise GapError(f"gave up on the gap after {seconds:g} s: {failure}")
             await asyncio.sleep(POLL_INTERVAL)
 
     def _recover_primary(self) -> None:

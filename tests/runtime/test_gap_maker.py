@@ -114,3 +114,22 @@ async def test_an_impossible_gap_is_refused_with_the_reason(options, down, reaso
         with pytest.raises(GapError, match=reason):
             await make_gap(cluster)
         assert cluster.unanswered == 0
+
+
+@pytest.mark.parametrize(
+    ("gives_up", "reason"), [(False, r" after \d+ s: no leader took over"), (True, ": ")]
+)
+async def test_a_gap_that_stays_open_is_not_denied(gives_up, reason):
+    def end_the_quorum(entry):
+        if isinstance(entry.event, ev.Failed) and entry.node in cluster.leaders:
+            for name in cluster.acceptors[:3]:
+                cluster.fail(name)
+
+    with new_cluster(ClusterConfig()) as cluster, cluster.trace.hooked(end_the_quorum):
+        making = asyncio.ensure_future(make_gap(cluster))
+        while not cluster.is_failed("A3"):
+            await asyncio.sleep(0.1)
+        if gives_up:
+            cluster.give_up()
+        with pytest.raises(GapError, match=f"^gave up on the gap{reason}"):
+            await making
