@@ -303,6 +303,8 @@ class SeekHandler(Handler):
     def _warn_at_edge(self, direction: int) -> None:
         if direction > 0 and self.timeline.is_waiting:
             self.dialogs.warn("The next event is still being checked.")
+        elif direction > 0 and self.timeline.is_live:
+            self.dialogs.warn("This is the present.")
         else:
             self.dialogs.warn("This is the end." if direction > 0 else "This is the start.")
 

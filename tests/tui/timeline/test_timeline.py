@@ -179,6 +179,20 @@ async def test_a_scenario_is_picked_from_the_list_and_escape_returns_to_what_the
         assert console.narration() not in console.screen()
 
 
+async def test_a_running_cluster_has_a_start_and_a_present_but_no_end() -> None:
+    async with open_console((80, 24)) as console:
+        await console.press("down")
+        assert console.last_message() == "This is the present."
+        await console.press("home", "up")
+        assert console.last_message() == "This is the start."
+
+
+async def test_a_recording_has_an_end() -> None:
+    async with open_run("gap", (80, 24)) as console:
+        await console.press("end", "down")
+        assert console.last_message() == "This is the end."
+
+
 @pytest.mark.slow
 async def test_keys_that_act_on_a_cluster_say_in_a_recording_why_they_do_nothing() -> None:
     async with open_run("gap") as console:
@@ -197,7 +211,7 @@ async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> 
         await console.submit("first")
         await console.wait_for_answers(1)
         await console.press("full_stop")
-        assert console.last_message() == "This is the end."
+        assert console.last_message() == "This is the present."
         assert " AGO " not in console.top(), "the present is not left by that"
         await console.press("up", "up")
         looked_at = console.position
