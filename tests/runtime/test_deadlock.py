@@ -14,7 +14,7 @@ from types import SimpleNamespace
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown
-from paxos_engine.runtime import deadlock
+from paxos_engine.runtime import deadlock, lifecycle
 from tests.runtime.driving import WAIT_TIMEOUT, until
 from tests.runtime.interrupting import at_each_line, interrupted_at, result_in_time
 
@@ -178,6 +178,16 @@ def test_stop_waits_for_a_slow_subscriber_if_nothing_needs_the_callers_lock(held
         with held(cluster, subscriber):
             cluster.stop()
         assert len(subscriber.commands) == 3
+
+
+def test_a_slow_stop_warns_and_keeps_waiting(monkeypatch, caplog):
+    monkeypatch.setattr(lifecycle, "SLOW_STOP_SECONDS", 0)
+    subscriber = SlowSubscriber()
+    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        cluster.subscribe(subscriber.on_command)
+        futures.wait([cluster.submit("incr n") for _ in range(3)])
+    assert len(subscriber.commands) == 3
+    assert "stop() is still waiting" in caplog.text
 
 
 def test_stop_waits_although_another_cluster_needs_the_callers_lock():
