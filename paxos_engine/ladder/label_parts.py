@@ -8,7 +8,8 @@ from enum import IntEnum
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
-from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.rows import Row, RowMessage
+from paxos_engine.trace.event_text import DOWN_REASONS
 from paxos_engine.trace.value_text import format_instance_range
 from paxos_engine.trace.wording import counted
 
@@ -114,6 +115,17 @@ def delay_parts(row: Row, at: int) -> Iterator[LabelPart]:
         yield LabelPart(
             f"+{seconds * 1000:.0f} ms" if seconds < 1 else f"+{seconds:.1f} s", "count"
         )
+
+
+def shown_messages(row: Row, at: int) -> list[RowMessage]:
+    """Return a row's links as of entry `at`, and then the other tries that the network dropped."""
+    links = row.links(at)
+    # In a burst, and among votes, several messages on one link may be about different commands.
+    if not row.again and (row.count > 1 or row.what == "accepted"):
+        return links
+    lost = (it for it in row.until(at) if it.fate_at(at) == "lost" and it not in links)
+    dropped = (it for it in lost if it.why not in DOWN_REASONS and it.to not in row.setting.down)
+    return [*links, *dropped]
 
 
 def doubled_count(row: Row, at: int) -> int:

@@ -20,6 +20,7 @@ from paxos_engine.ladder.label_parts import (
     format_range,
     instance_count,
     instances_part,
+    shown_messages,
 )
 from paxos_engine.ladder.reply_labels import (
     Receipts,
@@ -118,7 +119,7 @@ def _with_fates(row: Row, parts: Iterable[LabelPart], at: int, brevity: Brevity)
     if not links and (down := {message.to for message in row.until(at)}):
         verb = "are" if len(down) > 1 else "is"
         return [*parts, LabelPart(f"{format_nodes(down)} {verb} down", "why")]
-    return [*parts, *_in_flight(row, links, at), *_lost(links, at)]
+    return [*parts, *_in_flight(row, links, at), *_lost(row, shown_messages(row, at), at)]
 
 
 def _optional(part: LabelPart) -> LabelPart:
@@ -271,14 +272,15 @@ def _admission(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
         yield LabelPart(f"{tries}{more} times", "why", f"{tries}x{more}")
 
 
-def _lost(links: list[RowMessage], at: int) -> Iterator[LabelPart]:
-    """Label the lost message, or the number lost."""
-    lost = [message for message in links if message.fate_at(at) == "lost"]
-    if lost and len(lost) == len(links):
+def _lost(row: Row, shown: list[RowMessage], at: int) -> Iterator[LabelPart]:
+    """Label the one link that has lost any of the `shown` messages, or the number lost."""
+    lost = [message for message in shown if message.fate_at(at) == "lost"]
+    if lost and len(lost) == len(shown):
         yield LabelPart("all lost" if len(lost) > 1 else "lost", "wrong", "lost")
     elif lost:
-        one = f"{lost[0].sender} to {lost[0].to} lost"
-        yield LabelPart(one if len(lost) == 1 else f"{len(lost)} messages lost", "why", "")
+        one, *others = {f"{message.sender} to {message.to} lost" for message in lost}
+        many = f"{len(lost)}{_more_sign(list(row.until(at)))} messages lost"
+        yield LabelPart(many if others else one, "why", "")
 
 
 def _seconds(seconds: float) -> str:
@@ -295,19 +297,23 @@ def _request(row: Row, messages: list[RowMessage], at: int) -> Iterator[LabelPar
     requests = [message for message in messages if not isinstance(message.body, Redirect)]
     if row.again and row.count == 1 and (tries := _tries(requests)) > 1:
         yield LabelPart(f"{tries}{_more_sign(messages)} tries", "why", "")
+    shown = shown_messages(row, at)
+    lost = [it for it in shown if it.fate_at(at) == "lost"]
+    partly_lost = {it.to for it in lost} & {it.to for it in shown if it.fate_at(at) != "lost"}
     notes: dict[str, str] = {}
     for message in messages:
         if isinstance(message.body, Redirect):
             notes[message.sender] = _redirect_text(message.sender, message.body.primary)
-        elif message.fate_at(at) == "lost":
-            down = message.why in DOWN_REASONS or message.to in row.setting.down
-            notes[message.to] = (
-                f"{message.to} is down" if down else f"{message.to} never receives it"
-            )
-        else:
+        elif message.fate_at(at) != "lost":
             notes.pop(message.to, None)
+        elif message.why in DOWN_REASONS or message.to in row.setting.down:
+            notes[message.to] = f"{message.to} is down"
+        elif message.to not in partly_lost:
+            notes[message.to] = f"{message.to} never receives it"
     if notes:
         yield LabelPart(", ".join(notes.values()), "why", "")
+    if partly_lost:  # otherwise the notes have told every lost request
+        yield LabelPart(fate_phrase(row, "lost", len(lost), at), "why", "")
 
 
 def _redirect_text(leader: str, primary: str | None) -> str:

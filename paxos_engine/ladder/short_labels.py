@@ -16,6 +16,7 @@ from paxos_engine.ladder.label_parts import (
     fate_phrase,
     format_nodes,
     instances_part,
+    shown_messages,
 )
 from paxos_engine.ladder.labels import content_parts, noun_part, row_label
 from paxos_engine.ladder.reply_labels import voter_parts
@@ -59,6 +60,9 @@ def _round(row: Row, at: int, drawn: Container[str]) -> Iterator[Label]:
     fates = _fates(row, at)
     if not fates:
         yield content
+    elif content[-1].text in fates:  # a request's lost tries must not displace "L2 is down"
+        reasons = [part for part in content[:-1] if part.tone == "why"]
+        yield [*subject, *reasons[-1:], *_phrase(fates)]
     for start in (subject, brief, bare):
         yield [*start, *_phrase(fates)]
     if _has_hidden_fate(row, at, drawn):
@@ -118,7 +122,7 @@ def _arrival(row: Row, at: int) -> Iterator[Label]:
 
 def _fates(row: Row, at: int) -> list[str]:
     """Return phrases such as "2 lost" for the arrows of a row, the most important first."""
-    links = row.links(at)
+    links = shown_messages(row, at)
     counts = {
         "doubled": doubled_count(row, at),  # first, because no arrow shows it
         "lost": sum(message.fate_at(at) == "lost" for message in links),
@@ -130,7 +134,7 @@ def _fates(row: Row, at: int) -> list[str]:
 
 def _has_hidden_fate(row: Row, at: int, drawn: Container[str]) -> bool:
     """Return whether a message that is lost, late or in flight has no arrow to show that."""
-    hidden = (it for it in row.links(at) if it.sender not in drawn or it.to not in drawn)
+    hidden = (it for it in shown_messages(row, at) if it.sender not in drawn or it.to not in drawn)
     return any(it.fate_at(at) in ("", "lost") or it.arrives_later(at) for it in hidden)
 
 

@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine import Header
-from paxos_engine.ladder.label_parts import InFlightPart, LabelPart, punctuated
+from paxos_engine.ladder.label_parts import InFlightPart, LabelPart, punctuated, shown_messages
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
-from paxos_engine.ladder.rows import Row, RowMessage
+from paxos_engine.ladder.rows import NOW, Row, RowMessage
 from paxos_engine.progress import Progress, ignore_progress, reporting
 from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
 from paxos_tui.picture.plain import nodes_of
@@ -118,8 +118,10 @@ def _sentence(pieces: Sequence[LabelPart]) -> str:
 
 
 def _one_per_link(row: Row, header: Header) -> list[RowMessage]:
-    """Return one message per link; copies to other leaders would clutter the diagram."""
-    links = row.links()
+    """Return one message per link, and one lost try; copies to other leaders would be clutter."""
+    arrows = {(it.sender, it.to, it.fate == "lost"): it for it in shown_messages(row, NOW)}
+    pairs = [(it.sender, it.to) for it in row.links()]
+    links = sorted(arrows.values(), key=lambda it: (pairs.index((it.sender, it.to)), it.seq))
     if row.kind in ("prepare", "accept"):
         return [message for message in links if message.to not in header.leaders]
     if row.kind in ("promise", "accepted", "nack") and row.number is not None:

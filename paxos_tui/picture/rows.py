@@ -9,7 +9,7 @@ from typing import Final
 
 from rich.cells import cell_len, set_cell_size
 
-from paxos_engine.ladder.label_parts import Brevity, LabelPart, punctuated
+from paxos_engine.ladder.label_parts import Brevity, LabelPart, punctuated, shown_messages
 from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, FaultState, Row, RowMessage
@@ -280,7 +280,7 @@ def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyph
     paint = _paint(row)
     links = [
         (positions[message.sender], positions[message.to], _drawn_fate(message, at))
-        for message in row.links(at)
+        for message in shown_messages(row, at)
         if message.sender in positions and message.to in positions
     ]
     crossed: set[int] = set()
