@@ -42,6 +42,46 @@ BURST_SECONDS = 0.5
 """In a burst, a first request shares the row of one that has left up to so much earlier."""
 
 
+RETRY_ROWS = {
+    "request": r"(request|forwards) again",
+    "accept": r"accept again",
+    "prepare": r"prepare again",
+    "pre-vote": r"asks who is primary",
+}
+"""The words of a row that may hold several tries, by what is tried."""
+
+ROW_ENDS = (*LANDMARKS, ev.FaultsChanged, ev.Suspected, ev.Yielded, ev.Submitted)
+"""Until the next of these events, all of a client's retries of one request share a row."""
+
+NETWORK_REASONS = ("loss", "cut", "partition", "queue full")
+
+
+@dataclass
+class Try:
+    """A message that may be repeated. Its fate is empty, "arrived", or the reason for its loss."""
+
+    t: float
+    to: str
+    subjects: set  # the values of a request, or else instances
+    fate: str = ""
+
+
+def tried(body):
+    """Return a key of `RETRY_ROWS` and the subjects of a message; no key for other messages."""
+    match body:
+        case msg.Request() | msg.Requests():
+            return "request", {command.value for command in body.commands}
+        case msg.Accept():
+            return "accept", {body.instance}
+        case msg.Accepts():
+            return "accept", set(range(body.first, body.last + 1))
+        case msg.Prepare():
+            return "prepare", {body.first}
+        case msg.PreVote():
+            return "pre-vote", {0}
+    return "", set()
+
+
 class FirstRequest(NamedTuple):
     """The first request for a value. It left at `t`, in a row that began at `since` or later."""
 
@@ -76,6 +116,9 @@ class Run:
         self.fault_times = []
         self.any_voters = defaultdict(set)  # by instance, under any number
         self.quorum = 0
+        self.tries = defaultdict(list)  # by sender and key of `RETRY_ROWS`
+        self.row_ends = []  # the times of `ROW_ENDS`
+        self._tries = {}  # by the id of the message
         self._replies = defaultdict(list)  # commands, by the id of the message
         self._requests = {}  # likewise
         self._plan = None
@@ -85,6 +128,7 @@ class Run:
         is_first_election = type(entry.event) is ev.BecamePrimary and not self.landmarks
         if type(entry.event) in (*LANDMARKS, ev.FaultsChanged) and not is_first_election:
             self.fault_times.append(entry.t)
+        self._follow_tries(entry)
         match event := entry.event:
             case ev.Header():
                 self.quorum = event.quorum[1]
@@ -138,6 +182,20 @@ class Run:
                         command.replies.add(reply.instance)
                         self._replies[entry.event.message].append(command)
 
+    def _follow_tries(self, entry):
+        match event := entry.event:
+            case ev.Sent():
+                kind, subjects = tried(event.body)
+                if kind:
+                    self._tries[event.message] = Try(entry.t, event.to, subjects)
+                    self.tries[entry.node, kind].append(self._tries[event.message])
+            case ev.Lost() if event.message in self._tries:
+                self._tries.pop(event.message).fate = event.reason
+            case ev.Delivered() if event.message in self._tries:
+                self._tries.pop(event.message).fate = "arrived"
+            case _ if type(event) in ROW_ENDS:
+                self.row_ends.append(entry.t)
+
     def _read_request(self, t, commands):
         times = self._request_times
         times.append(t)
@@ -183,11 +241,40 @@ class Line:
         self.receivers = {
             name for name, x in columns.items() if re.search("[◀▶]", text[x - 1 : x + 3])
         }
+        crossed = re.sub("✗▶|◀✗", "  ", text)
+        self.clean_receivers = {
+            name for name, x in columns.items() if re.search("[◀▶]", crossed[x - 1 : x + 3])
+        }
         self.instances = instances_in(text)
 
     def says(self, pattern, instances=None):
         is_about = instances is None or self.instances & instances
         return bool(not self.is_fold and is_about and re.search(pattern, self.text))
+
+
+def surely_in(line, kind, tries, end):
+    """Return those of one sender's `tries` that a row must hold, on the links where one arrives.
+
+    These are the tries up to the first arrival or the time `end`, or as many as the row counts.
+    There are none if the row may be about several subjects, or has been narrowed to another.
+    """
+    since = [it for it in tries if it.t >= line.earliest]
+    subjects = {subject for it in since if it.t <= line.latest for subject in it.subjects}
+    if len(subjects) != 1 or re.search(r"commands|some lost|, set k", line.text):
+        return []
+    is_narrowed = kind == "request" and set(TYPED.findall(line.text)) != subjects
+    if is_narrowed or line.instances not in (set(), subjects):
+        return []
+    stated = re.search(r"(\d+) tries", line.text)
+    sure = []
+    fates = defaultdict(list)  # by receiver
+    for it in (it for it in since if subjects <= it.subjects):
+        is_counted = stated and max(map(len, fates.values()), default=0) < int(stated[1])
+        is_early = it.t < end and it.subjects == subjects
+        if it.to in line.receivers and (is_counted or is_early or "arrived" not in fates[it.to]):
+            sure.append(it)
+        fates[it.to].append(it.fate)
+    return sure
 
 
 class Screen:
@@ -210,6 +297,7 @@ class Screen:
         yield from self._told_too_late()
         yield from self.misquoted_or_miscounted()
         yield from self._chosen_by_too_few()
+        yield from self.hidden_losses()
         for line in self.lines:
             if re.search(r"(#| |\.L)\d+ +[\d#+]", line.text[8:]):
                 yield f"two numbers stand side by side: {line.text}"
@@ -333,6 +421,22 @@ class Screen:
             has_too_few = is_plain_fold and len(line.up) < self.run.quorum
             if has_too_few and "chosen" in line.text and " voted " not in line.text:
                 yield f"values are chosen by only {sorted(line.up)}: {line.text}"
+
+    def hidden_losses(self):
+        """Yield a sentence for each row of retries that leaves out a try that the network lost."""
+        for (sender, kind), tries in self.run.tries.items():
+            for line in self._saying(RETRY_ROWS[kind]):
+                is_client = sender.startswith("C")
+                if not (is_client if line.says("request again") else sender in line.senders):
+                    continue
+                end = min((t for t in self.run.row_ends if t >= line.earliest), default=math.inf)
+                sure = surely_in(line, kind, tries, end if is_client else 0)
+                dropped = [it.to for it in sure if it.fate in NETWORK_REASONS]
+                if clean := line.clean_receivers.intersection(dropped):
+                    yield f"a lost try to {sorted(clean)} is drawn as arrived: {line.text}"
+                count = re.search(r"(?<![\w#.])(\d+) (messages )?lost", line.text)
+                if count and int(count[1]) < len(dropped):
+                    yield f"at least {len(dropped)} tries are lost in: {line.text}"
 
     def _told_too_late(self):
         times = {it.value: it.requested_at for it in self.run.commands.values() if it.requested_at}

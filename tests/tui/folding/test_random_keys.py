@@ -243,6 +243,7 @@ async def test_counts_are_true_after_pastes_and_with_more_leaders(seed, count, f
     assert min(len(frames), len(screens)) >= count
     check(frames, entries, Screen.misquoted_or_miscounted)
     check(frames, entries, Screen.older_than_their_commands)
+    check(frames, entries, Screen.hidden_losses)
     for panes in screens:
         assert not list(miscounted_gaps(panes)), "\n".join([*panes.gaps, panes.status])
 
@@ -272,6 +273,14 @@ async def test_a_command_that_is_typed_in_an_outage_joins_no_older_row_of_retrie
     check(frames, entries, Screen.older_than_their_commands)
     check(frames, entries)
     assert "request set k6 1" in "\n".join(frames[-1].texts)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("seed", "keys"), [(0, "apshshshsh"), (2, "apshshsh")])
+async def test_rows_of_retries_show_what_the_network_has_lost(seed, keys, frames):
+    entries = await press_keys(seed, keys)  # h has nothing to heal
+    check(frames, entries, Screen.hidden_losses)
+    assert any(re.search("✗▶|◀✗", text) for frame in frames for text in frame.texts)
 
 
 @pytest.mark.slow
