@@ -261,6 +261,10 @@ async def test_counts_are_true_after_pastes_and_with_more_leaders(seed, count, f
         pytest.param(0, "sxsxs", id="x with two primaries"),
         pytest.param(0, "5xnnnsnnx", id="no side has a quorum"),
         pytest.param(0, "12annnnnsnnnn", id="silences with a bare quorum"),
+        pytest.param(0, "sx3sh", id="divided votes"),
+        pytest.param(7, "sx3sh", id="divided votes in wide columns"),
+        pytest.param(4, "sx3sh", id="divided votes with flexible quorums"),
+        pytest.param(0, "wwx3sssssh", id="divided votes in a stretch"),
     ],
 )
 async def test_all_panes_are_true_after(seed, keys, screens):
