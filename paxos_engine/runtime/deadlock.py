@@ -9,6 +9,7 @@ attribute of the object whose method takes it.
 from __future__ import annotations
 
 import _thread
+import atexit
 import gc
 import math
 import re
@@ -32,7 +33,10 @@ def join_unless_deadlocked(thread: threading.Thread, timeout: float = math.inf) 
     end = time.monotonic() + timeout
     while time.monotonic() < end:
         thread.join(POLL_SECONDS)
-        if not thread.is_alive() or waits_for_caller(thread):
+        if not thread.is_alive():
+            return True
+        if waits_for_caller(thread):
+            atexit.register(join_unless_deadlocked, thread)  # it goes on after the handler
             return True
     return False
 
@@ -51,6 +55,7 @@ def _blocked_place(thread_id: int | None) -> tuple[FrameType, int] | None:
     gc.disable()  # Python 3.11 can hang if it collects during `_current_frames`
     try:
         frames = sys._current_frames() if _HAS_GIL else {}  # noqa: SLF001 - it is documented
+        frames.pop(threading.get_ident(), None)  # a cycle would keep every thread's locals alive
         while thread_id in frames:
             frame = frames.pop(thread_id)
             thread_id = _awaited_thread(frame)

@@ -22,8 +22,10 @@ from paxos_engine.storage.disk import StorageError
 VIOLATION_LOGGER: Final = "paxos_engine.safety"
 """Logs the first safety violation, and nothing else."""
 
-WARNING_SECONDS: Final = 0.05
+NODE_WAIT_SECONDS: Final = 0.05
 """How long a node waits for a log handler, so that a warning comes before the next reply."""
+
+STOP_WAIT_SECONDS: Final = 2.0
 
 _log = logging.getLogger(__name__)
 
@@ -261,6 +263,7 @@ class Failures:
             try:
                 _log.warning(message, *args)
             finally:
+                del self._local.handles  # without threads, this is the caller's
                 logged.set()
 
         try:
@@ -274,7 +277,7 @@ class Failures:
         if logged := vars(self._local).pop("started", None):
             timing = self._config.timing
             slack = timing.election_timeout - timing.heartbeat_every
-            logged.wait(min(WARNING_SECONDS, slack / 2))
+            logged.wait(min(NODE_WAIT_SECONDS, slack / 2))
 
     def skip_own_warning(self) -> bool:
         """Return whether a warning's handler calls this. `await_warnings` then skips that one."""
@@ -282,7 +285,7 @@ class Failures:
             logged.set()
         return logged is not None
 
-    def await_warnings(self, timeout: float = 2.0) -> None:
+    def await_warnings(self, timeout: float = STOP_WAIT_SECONDS) -> None:
         """Give the log handlers `timeout` seconds in all for the warnings that are unfinished."""
         end = time.monotonic() + timeout
         for logged in self._warnings:

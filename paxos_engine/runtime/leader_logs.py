@@ -101,6 +101,11 @@ class LeaderLogs:
         """Whether the current thread is the callback thread of a subscription."""
         return any(subscription.is_calling for subscription in self._subscriptions)
 
+    @property
+    def positions(self) -> list[tuple[int, int]]:
+        """How far each subscription has been read."""
+        return [subscription._next for subscription in self._subscriptions]
+
     def notify(self, leader: str) -> None:
         """Wake all subscriptions, because the log of `leader` may have grown."""
         self._applied[leader] = max(self._applied[leader], self.log(leader).applied_up_to)

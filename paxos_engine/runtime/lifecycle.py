@@ -11,8 +11,10 @@ import weakref
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
+from paxos_engine.caller import warn_caller
 from paxos_engine.runner import HAS_THREADS
 from paxos_engine.runtime.deadlock import join_unless_deadlocked
+from paxos_engine.runtime.failures import STOP_WAIT_SECONDS
 from paxos_engine.runtime.leader_logs import LeaderLogs
 from paxos_engine.runtime.loop import NodeLoop
 from paxos_engine.runtime.submissions import PROGRAM_EXITS
@@ -20,8 +22,8 @@ from paxos_engine.runtime.submissions import PROGRAM_EXITS
 SLOW_STOP_SECONDS: Final = 10.0
 """How long `stop` waits before it logs a warning."""
 
-HANDLER_STOP_SECONDS: Final = 60.0
-"""How long `stop` waits in a warning's handler, which may block a callback where we cannot see."""
+HANDLER_STALL_SECONDS: Final = 20.0
+"""How long `stop` waits in a warning's handler while no subscriber gets on."""
 
 _log = logging.getLogger(__name__)
 
@@ -128,10 +130,20 @@ class Lifecycle:
         if in_callback:
             return  # stopping waits for this very thread
         if self.skip_own_warning():
-            join_unless_deadlocked(thread, HANDLER_STOP_SECONDS)
+            self._wait_in_handler(thread)
         elif not join_unless_deadlocked(thread, SLOW_STOP_SECONDS):
             _log.warning("stop() is still waiting for a callback, a state machine or a disk")
             join_unless_deadlocked(thread)
+
+    def _wait_in_handler(self, thread: threading.Thread) -> None:
+        """Wait for `thread` until it stalls: a handler can block it in ways that we cannot see."""
+        atexit.register(threading.current_thread().join, STOP_WAIT_SECONDS)  # for later handlers
+        positions = self._histories.positions
+        while not join_unless_deadlocked(thread, HANDLER_STALL_SECONDS):
+            if positions == self._histories.positions:
+                warn_caller("stop() has stalled in a log handler, and continues in the background")
+                return
+            positions = self._histories.positions
 
     def _shut_down(self) -> None:
         with self._lock:

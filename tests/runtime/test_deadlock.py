@@ -5,8 +5,11 @@ from __future__ import annotations
 import gc
 import logging
 import signal
+import subprocess
+import sys
 import threading
 import time
+import weakref
 from concurrent import futures
 from contextlib import nullcontext, suppress
 from types import SimpleNamespace
@@ -200,6 +203,36 @@ def test_stop_waits_although_another_cluster_needs_the_callers_lock():
             other.submit("incr n")
             cluster.stop()
         assert len(subscriber.commands) == 3
+
+
+def test_looking_for_a_deadlock_keeps_no_local_alive():
+    def look():
+        local = SlowSubscriber()
+        deadlock.waits_for_caller(threading.Thread())
+        return weakref.ref(local)
+
+    assert look()() is None
+
+
+def test_the_exit_waits_for_a_thread_that_a_handler_could_not_wait_for():
+    program = """
+import threading, time
+from paxos_engine.runtime.deadlock import join_unless_deadlocked
+
+changed = threading.Condition()
+
+def finish():
+    with changed:
+        time.sleep(0.1)
+    print("finished")
+
+thread = threading.Thread(target=finish, daemon=True)
+with changed:
+    thread.start()
+    join_unless_deadlocked(thread)
+"""
+    command = [sys.executable, "-c", program]
+    assert subprocess.check_output(command, text=True, timeout=WAIT_TIMEOUT) == "finished\n"
 
 
 def test_a_thread_that_only_passes_the_callers_lock_is_no_deadlock(monkeypatch):

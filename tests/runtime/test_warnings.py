@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import logging
 import queue
+import subprocess
+import sys
 import threading
 import time
 from functools import partialmethod
@@ -158,7 +160,7 @@ def test_a_handler_that_stops_the_cluster_ends_although_a_callback_logs(
         begin_outage(cluster)
         cluster.submit_then("incr n", logging.getLogger("paxos_engine").warning)
 
-    monkeypatch.setattr(lifecycle, "HANDLER_STOP_SECONDS", 2 * WAIT_TIMEOUT)
+    monkeypatch.setattr(lifecycle, "HANDLER_STALL_SECONDS", 2 * WAIT_TIMEOUT)
     with small_cluster() as cluster:
         assert not stop_in_handler(
             cluster, handler, begin, cluster._parts.lifecycle._stopped.is_set
@@ -176,9 +178,58 @@ def test_a_handler_that_stops_the_cluster_ends_although_a_callback_needs_its_own
         fill_log(cluster)
         cluster.submit_then("incr n", lambda outcome: has_returned.wait(2 * WAIT_TIMEOUT))
 
-    monkeypatch.setattr(lifecycle, "HANDLER_STOP_SECONDS", 0.1)
-    with small_cluster() as cluster:
+    monkeypatch.setattr(lifecycle, "HANDLER_STALL_SECONDS", 0.1)
+    with small_cluster() as cluster, pytest.warns(RuntimeWarning, match="stalled"):
         stop_in_handler(cluster, handler, begin, has_returned.set)
+
+
+@pytest.mark.real_time
+def test_a_handler_waits_for_as_long_as_a_subscriber_gets_on(handler, monkeypatch):
+    may_take = threading.Semaphore(0)
+    taken = queue.Queue()
+    join = lifecycle.join_unless_deadlocked
+
+    def take(command):
+        taken.put(command)
+        may_take.acquire()
+
+    def time_out_after_each_command(thread, timeout):
+        may_take.release()
+        if taken.get(timeout=WAIT_TIMEOUT).instance < RETAIN // 2:
+            return False
+        monkeypatch.undo()
+        may_take.release(10 * RETAIN)
+        return join(thread)
+
+    with small_cluster() as cluster:
+        cluster.subscribe(take)
+        cluster.submit("first")
+        taken.get(timeout=WAIT_TIMEOUT)
+        monkeypatch.setattr(lifecycle, "join_unless_deadlocked", time_out_after_each_command)
+        has_stopped = cluster._parts.lifecycle._stopped.is_set
+        try:
+            assert stop_in_handler(cluster, handler, fill_log, has_stopped)
+        finally:
+            may_take.release(10 * RETAIN)
+
+
+@pytest.mark.real_time
+def test_the_exit_waits_for_the_handlers_after_one_that_has_stopped_the_cluster():
+    program = """
+import logging, time
+from paxos_engine import Cluster, ClusterConfig
+
+stopper, printer = logging.Handler(), logging.Handler()
+stopper.emit = lambda record: cluster.stop()
+printer.emit = lambda record: (time.sleep(0.1), print(record.getMessage()))
+logging.basicConfig(handlers=[stopper, printer])
+cluster = Cluster(ClusterConfig(2, 1, retain=10, snapshot_every=5)).start()
+cluster.crash("L1")
+while not cluster.submit("incr n").exception():
+    pass
+"""
+    command = [sys.executable, "-c", program]
+    assert "is full" in subprocess.check_output(command, text=True, timeout=WAIT_TIMEOUT)
 
 
 @pytest.mark.real_time
@@ -192,7 +243,7 @@ def test_a_handler_does_not_wait_for_itself_and_can_reopen_the_directory(
 
     patiently = partialmethod(Failures.await_warnings, 2 * WAIT_TIMEOUT)
     monkeypatch.setattr(Failures, "await_warnings", patiently)
-    monkeypatch.setattr(lifecycle, "HANDLER_STOP_SECONDS", 2 * WAIT_TIMEOUT)
+    monkeypatch.setattr(lifecycle, "HANDLER_STALL_SECONDS", 2 * WAIT_TIMEOUT)
     with small_cluster(data_dir=tmp_path) as cluster:
         assert stop_in_handler(cluster, handler, fill_log, reopen) == ()
 
@@ -217,7 +268,7 @@ def test_the_warning_comes_before_the_reply_that_fills_the_log(handler, monkeypa
         records.append(record)
 
     handler.emit = emit
-    monkeypatch.setattr(failures, "WARNING_SECONDS", WAIT_TIMEOUT)
+    monkeypatch.setattr(failures, "NODE_WAIT_SECONDS", WAIT_TIMEOUT)
     with small_cluster() as cluster:
         patient = ProtocolConfig(3, 3, retain=RETAIN, timing=Timing(election_timeout=WAIT_TIMEOUT))
         cluster._parts.failures._config = patient

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import io
 import itertools
@@ -162,6 +163,7 @@ class RemoteSubscription(Subscription):
             with self._changed:
                 self._changed.wait_for(lambda: self._fetcher.has_ended, CHECK_SECONDS)
             if self._loop.thread and waits_for_caller(self._loop.thread):
+                atexit.register(self._join)
                 return
         self._join()
 
