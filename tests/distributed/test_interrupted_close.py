@@ -71,3 +71,16 @@ def test_close_ends_while_its_caller_holds_up_the_commands_and_all_subscriptions
 
         result_in_time(close_with_the_locks)
         wait_for(lambda: commands and commands[-1].instance >= last)
+
+
+def test_close_ends_inside_submit_even_if_no_thread_can_be_seen(directory, monkeypatch):
+    monkeypatch.setattr(deadlock, "_blocked_place", lambda thread_id: None)  # as under gevent
+    connection = connect(directory)
+
+    def close_with_the_lock():
+        with connection._submitter._lock:
+            future = connection.submit("incr n")
+            connection.close()
+        return future
+
+    wait_for(result_in_time(close_with_the_lock).done)

@@ -184,7 +184,10 @@ class Submitter:
             if not self._closed:
                 self._closed = True
                 self._wake()
-        if not self.is_calling:
+        # After a signal inside `submit`. The join could not tell that if threads are greenlets.
+        if self._lock._is_owned():  # type: ignore[attr-defined]  # noqa: SLF001
+            atexit.register(self._thread.join)
+        elif not self.is_calling:
             join_unless_deadlocked(self._thread)
 
     def release(self) -> None:
