@@ -4,6 +4,9 @@ A signal handler has the locks of the call that it has interrupted, and a log ha
 Stopping needs some of them only at times, and those of futures and log handlers are not ours. So
 this looks at what the threads do wait for. It sees `Thread.join`, and any `RLock` that is an
 attribute of the object whose method takes it.
+
+This is a best effort, and gets no further reach, now or later: each case that it guesses can be
+guessed wrongly, and `stop` then returns too early.
 """
 
 from __future__ import annotations

@@ -102,6 +102,11 @@ class LeaderLogs:
         return any(subscription.is_calling for subscription in self._subscriptions)
 
     @property
+    def has_running_callbacks(self) -> bool:
+        """Whether the callback thread of any subscription is alive."""
+        return any(it._thread and it._thread.is_alive() for it in self._subscriptions)
+
+    @property
     def positions(self) -> list[tuple[int, int]]:
         """How far each subscription has been read."""
         return [subscription._next for subscription in self._subscriptions]
@@ -119,10 +124,13 @@ class LeaderLogs:
             subscription._finish(make_error)
 
     def close(self) -> None:
-        """End every subscription after its last command, and wait for the callbacks."""
+        """End every subscription after its last command."""
         self._closed = True
         for subscription in self._subscriptions:
             subscription._finish(self._make_error)
+
+    def join(self) -> None:
+        """After `close`, wait until the callbacks have had every command."""
         for subscription in self._subscriptions:
             subscription._join()
 

@@ -35,7 +35,7 @@ class Lifecycle:
 
     Args:
         begin: starts everything.
-        end: stops everything, and waits for all threads; also without a start. Must not raise.
+        end: stops all threads but the subscribers'; also without a start. Must not raise.
         loops: the node loops, whose threads run the reply callbacks.
         histories: the subscriptions, whose threads run the subscriber callbacks.
 
@@ -114,7 +114,8 @@ class Lifecycle:
             or self._histories.in_callback
             or any(loop.is_current for loop in self._loops)
         )
-        if self._stopped.is_set() or (self._stopping and (in_callback or sys.is_finalizing())):
+        is_over = self._stopped.is_set() and not self._histories.has_running_callbacks
+        if is_over or (self._stopping and (in_callback or sys.is_finalizing())):
             return
         if not (self._started and HAS_THREADS):
             self._shut_down()
@@ -147,16 +148,17 @@ class Lifecycle:
 
     def _shut_down(self) -> None:
         with self._lock:
-            if self._stopped.is_set():
-                return
-            self._stopping = True
-            self._owner = threading.get_ident()
-            try:
-                self._end()
-            finally:
-                self._owner = None
-            self._due_at_exit.clear()  # `atexit.unregister` is undefined during the exit
-            self._stopped.set()
+            if not self._stopped.is_set():
+                self._stopping = True
+                self._owner = threading.get_ident()
+                try:
+                    self._end()
+                finally:
+                    self._owner = None
+                self._stopped.set()
+        # Without the lock: a callback that merely passes through this object would seem to need it.
+        self._histories.join()
+        self._due_at_exit.clear()  # `atexit.unregister` is undefined during the exit
 
     def _refuse_restart(self) -> None:
         if self._stopping:

@@ -255,3 +255,71 @@ def test_stop_ends_if_a_signal_comes_while_the_program_logs_and_a_callback_logs_
         finally:
             signal.signal(signal.SIGUSR1, previous)
         until(lambda: has_stopped(cluster))
+
+
+def deliveries_at_stop(on_first_command):
+    """Stop a cluster during the first of three callbacks; return how many have ended by then."""
+    commands = []
+    is_stopping = threading.Event()
+
+    def on_command(command):
+        if not commands:
+            is_stopping.wait()
+            until(lambda: cluster._parts.histories._closed)
+            on_first_command(cluster)
+        commands.append(command)
+
+    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        cluster.subscribe(on_command)
+        futures.wait([cluster.submit("incr n") for _ in range(3)])
+        is_stopping.set()
+    return len(commands)
+
+
+@pytest.mark.parametrize("call", [lambda it: it.submit("x"), Cluster.stop], ids=["submit", "stop"])
+def test_stop_waits_for_a_subscriber_that_is_starved_inside_a_call(call, monkeypatch):
+    starved = {}
+    current_frames = sys._current_frames
+    monkeypatch.setattr(sys, "_current_frames", lambda: current_frames() | starved)
+
+    def starve(frame, event, argument):
+        if event == "call" and frame.f_globals["__name__"].startswith("paxos_engine"):
+            starved[threading.get_ident()] = frame  # on top, as if it waited for the interpreter
+            time.sleep(6 * deadlock.POLL_SECONDS)
+            starved.clear()
+
+    def call_slowly(cluster):
+        sys.setprofile(starve)
+        call(cluster)
+        sys.setprofile(None)
+
+    assert deliveries_at_stop(call_slowly) == 3
+
+
+def test_stop_ends_if_a_subscriber_joins_the_stopping_thread():
+    def join_the_stop(cluster):
+        for thread in threading.enumerate():
+            if thread.name == "paxos-stop":
+                thread.join()
+
+    result_in_time(deliveries_at_stop, join_the_stop)
+
+
+@pytest.mark.parametrize("timeout", [None, 0.1])
+def test_a_subscriber_that_joins_one_caller_of_stop_is_awaited_by_the_next(timeout):
+    subscriber = SlowSubscriber()
+
+    def on_command(command):
+        while worker.is_alive():
+            worker.join(timeout)
+        subscriber.on_command(command)
+
+    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        answered = threading.Event()
+        worker = threading.Thread(target=lambda: (answered.wait(), cluster.stop()), daemon=True)
+        worker.start()
+        cluster.subscribe(on_command)
+        futures.wait([cluster.submit("incr n") for _ in range(2)])
+        answered.set()
+        result_in_time(worker.join)
+    assert len(subscriber.commands) == 2
