@@ -31,6 +31,7 @@ COMMITS = {
     "1.6.2": "3d1ee96",
     "1.6.3": "ada6a73",
     "1.6.4": "d443e41",
+    "1.6.5": "d867e68",
 }
 """The commit whose code wrote each folder. Two commits were released as 0.1.0."""
 
