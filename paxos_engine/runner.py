@@ -22,6 +22,17 @@ def thread_time() -> float:
     return time.thread_time() if HAS_THREADS else time.monotonic()
 
 
+def timed_join(thread: threading.Thread, timeout: float) -> None:
+    """Wait until `thread` ends, for at most `timeout` seconds."""
+    patcher = sys.modules.get("eventlet.patcher")
+    if sys.version_info >= (3, 13) and patcher and patcher.is_monkey_patched("thread"):
+        # Here `join(timeout)` raises eventlet's Timeout. Catching it would hide the program's own.
+        with sys.modules["eventlet"].Timeout(timeout, exception=False):
+            thread.join()
+    else:
+        thread.join(timeout)
+
+
 class Worker(Protocol):
     """Work that goes on until its owner stops it. A runner calls either `run` or `step`."""
 
@@ -66,7 +77,7 @@ class Runner:
         """Call `function` in the background, and wait for it for at most `timeout` seconds."""
         thread = threading.Thread(target=function, name=name, daemon=True)
         thread.start()
-        thread.join(timeout)
+        timed_join(thread, timeout)
 
     def call_in_steps(self, name: str, steps: Iterator[None], timeout: float) -> None:
         """Like `call`, for work that yields wherever it can be interrupted."""

@@ -22,6 +22,8 @@ import time
 from types import FrameType
 from typing import Final
 
+from paxos_engine.runner import timed_join
+
 POLL_SECONDS: Final = 0.05
 
 _HAS_GIL: Final = getattr(sys, "_is_gil_enabled", lambda: True)()
@@ -35,7 +37,7 @@ def join_unless_deadlocked(thread: threading.Thread, timeout: float = math.inf) 
     """Wait until `thread` ends, or waits for the caller; return False after `timeout` seconds."""
     end = time.monotonic() + timeout
     while time.monotonic() < end:
-        thread.join(POLL_SECONDS)
+        timed_join(thread, POLL_SECONDS)
         if not thread.is_alive():
             return True
         if waits_for_caller(thread):

@@ -8,6 +8,7 @@ from concurrent.futures import Future
 from pathlib import Path
 from typing import Final, TypeVar
 
+from paxos_engine.runner import timed_join
 from paxos_engine.runtime.shutdown import POLL_SECONDS, in_background
 from paxos_engine.storage.disk import StorageError
 
@@ -68,7 +69,7 @@ class DiskCall:
                     " volume first"
                 )
             self._polls += 1
-            thread.join(POLL_SECONDS)
+            timed_join(thread, POLL_SECONDS)
 
 
 def read_log_file(path: Path) -> bytes:

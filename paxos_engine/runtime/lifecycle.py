@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 from paxos_engine.caller import warn_caller
-from paxos_engine.runner import HAS_THREADS
+from paxos_engine.runner import HAS_THREADS, timed_join
 from paxos_engine.runtime.deadlock import join_unless_deadlocked
 from paxos_engine.runtime.failures import STOP_WAIT_SECONDS
 from paxos_engine.runtime.leader_logs import LeaderLogs
@@ -138,7 +138,8 @@ class Lifecycle:
 
     def _wait_in_handler(self, thread: threading.Thread) -> None:
         """Wait for `thread` until it stalls: a handler can block it in ways that we cannot see."""
-        atexit.register(threading.current_thread().join, STOP_WAIT_SECONDS)  # for later handlers
+        # Later handlers of the same warning still have to run.
+        atexit.register(timed_join, threading.current_thread(), STOP_WAIT_SECONDS)
         positions = self._histories.positions
         while not join_unless_deadlocked(thread, HANDLER_STALL_SECONDS):
             if positions == self._histories.positions:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, TypeAlias
 
+from paxos_engine.runner import timed_join
 from paxos_engine.runtime.loop import NodeLoop
 
 HANG_SECONDS: Final = 10.0
@@ -44,7 +45,7 @@ def _wait_for(loop: NodeLoop, closing: threading.Thread | None) -> list[str]:
     while closing is not None and closing.is_alive():
         if names := loop.hanging_nodes(HANG_SECONDS):
             return names
-        closing.join(POLL_SECONDS)
+        timed_join(closing, POLL_SECONDS)
     return []
 
 
