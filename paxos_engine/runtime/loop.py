@@ -149,10 +149,14 @@ class NodeLoop:
     def _wake(self) -> None:
         if self._woken or self.is_current:
             return  # the loop checks for posted work before it sleeps
-        self._woken = True
-        # A full pipe means that the thread is about to wake anyway; a closed one, that it ended.
-        with contextlib.suppress(BlockingIOError, OSError):
+        try:
+            self._woken = True
             self._wake_out.send(b"\0")
+        except OSError:
+            pass  # a full pipe means that the thread is about to wake; a closed one, that it ended
+        except BaseException:  # such as Ctrl-C; without a byte, nothing would clear the flag
+            self._woken = False
+            raise
 
     def _drain_wake_up(self) -> None:
         """Drain the wake-up socket, so that the next post wakes the thread again."""

@@ -19,6 +19,7 @@ from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Waiting
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import NotSent, OutcomeUnknown, not_sent
+from paxos_engine.runtime.interrupts import call_interruptibly
 from paxos_engine.runtime.node import MAX_PER_TURN
 from paxos_engine.runtime.waits import ReplyFuture
 
@@ -135,6 +136,13 @@ class Submissions:
             TypeError: it is neither text nor bytes.
         """
         check_value(value)
+        try:
+            call_interruptibly(self._lock, self._enqueue, value, callback)
+        except BaseException:  # such as Ctrl-C: later commands rely on the first one's wake-up
+            self._wake()
+            raise
+
+    def _enqueue(self, value: str | bytes, callback: OutcomeCallback) -> None:
         with self._lock:
             refusal = self._refusal
             is_first = not self._queued  # before the append, which a signal handler's may follow

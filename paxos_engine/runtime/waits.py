@@ -12,6 +12,7 @@ from typing import Final
 from paxos_engine.caller import call_site, warn_caller
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runner import HAS_THREADS
+from paxos_engine.runtime.interrupts import call_interruptibly
 from paxos_engine.runtime.loop import NodeLoop
 
 NOT_STARTED: Final = "the cluster has not been started: call start(), or use it in a with block"
@@ -37,13 +38,13 @@ class ReplyFuture(Future[Reply]):
 
     def result(self, timeout: float | None = None) -> Reply:
         """Return the reply, as any future does."""
-        self._announce_wait(timeout)
-        return super().result(timeout)
+        call_interruptibly(self._condition, self._announce_wait, timeout)
+        return call_interruptibly(self._condition, super().result, timeout)
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
         """Return the error, as any future does."""
-        self._announce_wait(timeout)
-        return super().exception(timeout)
+        call_interruptibly(self._condition, self._announce_wait, timeout)
+        return call_interruptibly(self._condition, super().exception, timeout)
 
     def _announce_wait(self, timeout: float | None) -> None:
         if timeout != 0 and not self.done():

@@ -1,4 +1,4 @@
-"""`Connection.close` ends wherever a signal has come."""
+"""`Connection.close` ends wherever a signal has come, and Ctrl-C leaves a connection usable."""
 
 from __future__ import annotations
 
@@ -10,7 +10,12 @@ from paxos_engine import connect
 from paxos_engine.runtime import deadlock
 from tests.distributed.harness import LocalCluster, wait_for
 from tests.runtime.driving import WAIT_TIMEOUT
-from tests.runtime.interrupting import at_each_line, interrupted_at, result_in_time
+from tests.runtime.interrupting import (
+    at_each_line,
+    interrupt_each_step_of_submit,
+    interrupted_at,
+    result_in_time,
+)
 
 pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
 
@@ -84,3 +89,8 @@ def test_close_ends_inside_submit_even_if_no_thread_can_be_seen(directory, monke
         return future
 
     wait_for(result_in_time(close_with_the_lock).done)
+
+
+def test_commands_are_answered_after_ctrl_c_inside_submit(directory):
+    with connect(directory) as connection:
+        interrupt_each_step_of_submit(connection.submit, connection)

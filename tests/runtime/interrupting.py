@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import itertools
 import sys
 from concurrent.futures import Future
 from contextlib import contextmanager
+from functools import partial
 from threading import Thread
 
 from tests.runtime.driving import WAIT_TIMEOUT
@@ -51,3 +53,37 @@ def result_in_time(function, *args):
     thread.join(WAIT_TIMEOUT / 3)
     assert outcome.done(), f"it hangs: {args}"
     return outcome.result()
+
+
+def is_interrupted(call, step):
+    """Make `call()` with Ctrl-C at its `step`; return False if it has fewer steps.
+
+    A step is a call, or a return from C, which is where Python looks for signals.
+    """
+    steps = itertools.count()
+
+    def profile(frame, event, argument):
+        is_ours = frame.f_globals["__name__"].startswith("tests.")
+        if event in ("call", "c_return") and not is_ours and next(steps) == step:
+            raise KeyboardInterrupt
+
+    try:
+        sys.setprofile(profile)
+        call()
+    except KeyboardInterrupt:
+        return True
+    finally:
+        sys.setprofile(None)
+    return False
+
+
+def interrupt_each_step_of_submit(submit, client):
+    """Interrupt `submit(value)` everywhere, and check that another thread is still answered."""
+    for step in itertools.count():
+        if not is_interrupted(partial(submit, f"incr once-{step}"), step):
+            break
+        for _ in range(2):
+            result_in_time(lambda: client.submit("incr later").result())
+        assert client.submit(f"get once-{step}").result().result in ("1", "(none)")
+    assert step > 5
+    assert client.submit("get later").result(WAIT_TIMEOUT).result == str(2 * step)

@@ -42,6 +42,7 @@ from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.deadlock import join_unless_deadlocked
 from paxos_engine.runtime.failures import ClusterFailed, NotSent, OutcomeUnknown, not_sent
+from paxos_engine.runtime.interrupts import call_interruptibly
 from paxos_engine.runtime.submissions import (
     PROGRAM_EXITS,
     OutcomeCallback,
@@ -170,6 +171,9 @@ class Submitter:
     def submit(self, value: str | bytes, callback: OutcomeCallback) -> None:
         """Queue a value; `callback` is called once, with its outcome."""
         check_value(value)
+        call_interruptibly(self._lock, self._enqueue, value, callback)
+
+    def _enqueue(self, value: str | bytes, callback: OutcomeCallback) -> None:
         with self._lock:
             if not self._closed:
                 self._queue.append((pack_value(value), callback, time.monotonic()))
