@@ -117,11 +117,15 @@ def delay_parts(row: Row, at: int) -> Iterator[LabelPart]:
         )
 
 
+def _holds_tries(row: Row) -> bool:
+    # In a burst, and among votes, several messages on one link may be about different commands.
+    return row.again or (row.count <= 1 and row.what != "accepted")
+
+
 def shown_messages(row: Row, at: int) -> list[RowMessage]:
     """Return a row's links as of entry `at`, and then the other tries that the network dropped."""
     links = row.links(at)
-    # In a burst, and among votes, several messages on one link may be about different commands.
-    if not row.again and (row.count > 1 or row.what == "accepted"):
+    if not _holds_tries(row):
         return links
     lost = (it for it in row.until(at) if it.fate_at(at) == "lost" and it not in links)
     dropped = (it for it in lost if it.why not in DOWN_REASONS and it.to not in row.setting.down)
@@ -129,11 +133,18 @@ def shown_messages(row: Row, at: int) -> list[RowMessage]:
 
 
 def doubled_count(row: Row, at: int) -> int:
-    """Return how many arrows of a row an adversary has duplicated as of entry `at`."""
+    """Return how many arrows or tries of a row an adversary has duplicated as of entry `at`."""
     if not row.has_adversary:  # a script's duplicate always arrives in a row of its own
         return 0
     doubled = (message for message in row.until(at) if message.is_doubled_at(at))
-    return len({(it.sender, it.to) for it in doubled if it.to not in row.setting.down})
+    links = [(it.sender, it.to) for it in doubled if it.to not in row.setting.down]
+    return len(links if _holds_tries(row) else set(links))
+
+
+def has_crossed_arrow(row: Row, at: int) -> bool:
+    """Return whether a row shows a lost try on a link that is not lost, as of entry `at`."""
+    lost = {(it.sender, it.to) for it in shown_messages(row, at) if it.fate_at(at) == "lost"}
+    return any((it.sender, it.to) in lost for it in row.links(at) if it.fate_at(at) != "lost")
 
 
 def fate_phrase(row: Row, fate: str, count: int, at: int) -> str:

@@ -18,6 +18,7 @@ from paxos_engine.ladder.label_parts import (
     format_instances,
     format_nodes,
     format_range,
+    has_crossed_arrow,
     instance_count,
     instances_part,
     shown_messages,
@@ -278,9 +279,11 @@ def _lost(row: Row, shown: list[RowMessage], at: int) -> Iterator[LabelPart]:
     if lost and len(lost) == len(shown):
         yield LabelPart("all lost" if len(lost) > 1 else "lost", "wrong", "lost")
     elif lost:
-        one, *others = {f"{message.sender} to {message.to} lost" for message in lost}
-        many = f"{len(lost)}{_more_sign(list(row.until(at)))} messages lost"
-        yield LabelPart(many if others else one, "why", "")
+        link, *others = {f"{message.sender} to {message.to}" for message in lost}
+        count = f"{len(lost)}{_more_sign(list(row.until(at)))}"
+        tries = f"{count} {'try' if count == '1' else 'tries'} lost from {link}"
+        one = tries if has_crossed_arrow(row, at) else f"{link} lost"
+        yield LabelPart(f"{count} messages lost" if others else one, "why", "")
 
 
 def _seconds(seconds: float) -> str:

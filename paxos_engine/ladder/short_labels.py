@@ -15,6 +15,7 @@ from paxos_engine.ladder.label_parts import (
     doubled_count,
     fate_phrase,
     format_nodes,
+    has_crossed_arrow,
     instances_part,
     shown_messages,
 )
@@ -129,6 +130,8 @@ def _fates(row: Row, at: int) -> list[str]:
         "late": sum(message.arrives_later(at) for message in links),
         "in flight": sum(not message.fate_at(at) for message in links),
     }
+    if has_crossed_arrow(row, at):  # or the crosses would seem to be the duplicates
+        counts = {"lost": counts["lost"]} | counts
     return [fate_phrase(row, fate, count, at) for fate, count in counts.items() if count]
 
 

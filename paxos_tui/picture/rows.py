@@ -9,7 +9,14 @@ from typing import Final
 
 from rich.cells import cell_len, set_cell_size
 
-from paxos_engine.ladder.label_parts import Brevity, LabelPart, punctuated, shown_messages
+from paxos_engine.ladder.label_parts import (
+    Brevity,
+    LabelPart,
+    doubled_count,
+    has_crossed_arrow,
+    punctuated,
+    shown_messages,
+)
 from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, FaultState, Row, RowMessage
@@ -101,6 +108,8 @@ def _wording(
     has_levels = row.kind in RESPONSE_KINDS or row.what == "violation"
     for brevity in Brevity if has_levels else (Brevity.FULL,):
         label = row_label(row, acceptors, at, brevity)
+        if doubled_count(row, at) and has_crossed_arrow(row, at):
+            label.pop()  # if the loss were cut, "doubled" would seem to explain the crosses
         shown = _shortened(label, width)
         is_cut = row.what == "violation" and brevity > Brevity.FULL
         if is_cut or not all(piece.text for piece in shown):

@@ -7,6 +7,7 @@ from collections import defaultdict
 
 import pytest
 
+from paxos_engine.ladder.label_parts import has_crossed_arrow
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Promise
@@ -111,7 +112,8 @@ def test_every_kind_of_row_says_that_it_was_doubled(width):
             kinds.add(row.what)
         else:  # a narrow row has more important things to say
             assert width == 80, text
-            assert "[CHOSEN]" in text or "…" in text, text
+            tells_lost_try = has_crossed_arrow(row, len(entries)) and "lost" in text
+            assert "[CHOSEN]" in text or "…" in text or tells_lost_try, text
     assert kinds >= {"request", "prepare", "accept", "accepted"}
 
 

@@ -117,10 +117,12 @@ def test_a_request_tells_each_loss_once(tries, said):
     [
         ("A1:loss A2:loss A1:loss A2:loss A2:arrives", "4 messages lost"),
         ("A1:loss A2:arrives A1:loss", "L1 to A1 lost"),
+        ("A1:loss A1:arrives A2:arrives", "1 try lost from L1 to A1"),
+        ("A1:loss A1:loss A1:flies", "2 tries lost from L1 to A1"),
         ("A1:loss A2:loss A1:loss", "all lost"),
         ("A1:arrives " + "A1:loss A2:loss " * MAX_MESSAGES_PER_ROW, "199+ messages lost"),
     ],
-    ids=["two links", "one link", "all", "a full row"],
+    ids=["two links", "one link", "one try", "tries", "all", "a full row"],
 )
 def test_the_count_of_losses_includes_every_try(tries, said):
     assert label_text(last_row("L1", ACCEPT, tries)).endswith(f"tries {said}")
@@ -171,3 +173,44 @@ def test_the_exports_show_a_lost_try_in_its_place():
         "C1-xL1: request again",
     ]
     assert "x>" in list(lines(HEADER, [row], 120, ASCII))[-1]
+
+
+def with_duplicates(row):
+    """Let an adversary duplicate each message of `row` that arrives."""
+    row.has_adversary = True
+    for message in row.messages:
+        message.twice = message.fate == "delivered"
+    return row
+
+
+@pytest.mark.parametrize(
+    ("sender", "to", "body", "why"),
+    [
+        ("C1", "L1", REQUEST, ""),
+        ("L1", "A1", ACCEPT, ""),
+        ("L1", "A1", ACCEPT, "found in a promise"),  # such a row has no short labels
+        ("L1", "A1", msg.PreVote(NUMBER), ""),
+    ],
+)
+def test_no_width_speaks_of_duplicates_before_the_crosses(sender, to, body, why):
+    row = with_duplicates(last_row(sender, body, f"{to}:loss {to}:loss" + f" {to}:arrives" * 3))
+    row.why = why
+    texts = [drawn(row, width, nodes=[*NODES, "A4", "A5"]) for width in range(60, 240, 4)]
+    assert all("lost" in text.partition("doubled")[0] for text in texts if "doubled" in text)
+    assert "3 doubled" in texts[-1]
+
+
+def test_the_loss_is_the_last_figure_to_go_and_both_count_messages():
+    row = with_duplicates(last_row("L1", ACCEPT, "A1:loss A1:loss" + " A1:arrives" * 3))
+    fates = [label[-1].text for label in short_labels(row, 3, NOW, NODES)]
+    assert (fates[0], fates[-1]) == ("2 lost, 3 doubled", "2 lost")
+
+
+def test_duplicates_come_first_if_each_cross_has_an_arrow_of_its_own():
+    row = with_duplicates(last_row("L1", ACCEPT, "A1:loss A2:arrives"))
+    assert next(short_labels(row, 3, NOW, NODES))[-1].text == "1 doubled, 1 lost"
+
+
+def test_a_note_in_a_diagram_does_not_call_a_link_lost_that_a_try_got_through():
+    row = last_row("L1", ACCEPT, "L2:loss L2:arrives")
+    assert arrows(row)[-1].endswith("(2 tries), 1 try lost from L1 to L2")
