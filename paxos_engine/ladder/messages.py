@@ -175,11 +175,13 @@ class MessageRows:
         if cause in self._finished and self._finished[cause][1] > row.seq:
             return False
         # An answer or a retry that could only arrive late begins a new row; a broadcast goes on.
-        nodes = (
-            {message.sender, message.to}
-            if row.what in RESPONSE_KINDS or row.what in REPEATED_KINDS or row.again
-            else {message.sender}
-        )
+        nodes = {message.sender}
+        if row.what in RESPONSE_KINDS or row.what in REPEATED_KINDS or row.again:
+            nodes.add(message.to)
+        # Nothing overtakes a leader's message across a split. A client's does arrive there.
+        is_across = len({message.sender, message.to} & self._table.fault_state.cut_off) == 1
+        if is_across and row.what in ("prepare", "accept"):
+            nodes.discard(message.to)
         if row.what == "accepted":
             if self._table.open.has_later_votes(row, row.instances + instances_of(message.body)):
                 return False
