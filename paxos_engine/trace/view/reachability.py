@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from paxos_engine.faults.profiles import LinkFaults
+from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.state import Topology
@@ -23,11 +24,14 @@ class Reachability:
     Args:
         view: the cluster.
         only_good: whether to treat lossy or slow links as cut.
+        rules: faults to use instead of those that the view has seen.
     """
 
-    def __init__(self, view: Topology, *, only_good: bool = False) -> None:
+    def __init__(
+        self, view: Topology, *, only_good: bool = False, rules: FaultRules | None = None
+    ) -> None:
         self._view = view
-        self._rules = view.fault_rules
+        self._rules = rules or view.fault_rules
         self._only_good = only_good
 
     def reaches(self, sender: str, to: str) -> bool:
