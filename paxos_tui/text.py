@@ -87,6 +87,14 @@ def fit(text: str, width: int) -> str:
     return type(text)(set_cell_size(text, max(0, width)))
 
 
+def fit_middle(text: Quoted, width: int) -> Quoted:
+    """Cut the middle out of escaped `text`, if it is wider than `width` cells."""
+    if cell_len(text) <= width:
+        return text
+    end = set_cell_size(text[::-1], (width - 1) // 2)[::-1]
+    return Quoted(fit(text, width - cell_len(end)) + end)
+
+
 def display_character(character: str) -> str:
     """Return a single, safely printable character that represents `character`."""
     shown = _visible(character)

@@ -13,7 +13,7 @@ from paxos_engine.trace.view.reachability import votes_needed
 from paxos_tui.picture.columns import NARROW, Columns
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped
 from paxos_tui.picture.value_names import rival_values, value_label
-from paxos_tui.text import Quoted, fit
+from paxos_tui.text import Quoted, fit, fit_middle
 
 HOLDS: Final = frozenset({CellState.ACCEPTED, CellState.CHOSEN, CellState.NOOP})
 """The cell states in which a node has accepted or learned a value."""
@@ -205,6 +205,8 @@ def _label(
         candidate = view.candidate(instance)
         text = Quoted(f"{value_label(candidate, rivals)}?" if candidate is not None else "")
         remark = _open_remark(view, instance, width - cell_len(text) - 2)
+        if remark in DIVIDED_REMARKS:
+            text = fit_middle(text, width - len(remark) - 2)  # values often differ at their ends
         return _value_with_remark(text, "accepted", remark, "gap", width)
     if isinstance(value, Command) and value in view.done_before(instance):
         return _duplicate_label(value_label(value, rivals), width)
@@ -222,11 +224,12 @@ def _label(
 
 
 def _open_remark(view: ClusterView, instance: int, room: int) -> str:
-    """Return the remark on a row without a chosen value. A reason must fit into `room` cells."""
+    """Return the remark on a row without a chosen value. A reason is worded for `room` cells."""
     if view.is_incomplete(instance):
         return "outcome not seen"
-    remarks = DIVIDED_REMARKS if has_divided_votes(view, instance, view.candidate(instance)) else ()
-    return next((remark for remark in remarks if len(remark) <= room), "open")
+    if not has_divided_votes(view, instance, view.candidate(instance)):
+        return "open"
+    return next((it for it in DIVIDED_REMARKS if len(it) <= room), DIVIDED_REMARKS[-1])
 
 
 def _duplicate_label(text: str, width: int) -> list[Part]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 import pytest
+from rich.cells import cell_len
 
 from paxos_engine import ClusterConfig, ClusterView
 from paxos_engine.roles import events as ev
@@ -60,11 +61,33 @@ def row(view, width=80):
         ("x" * 9, "open: numbers differ"),
         ("x" * 10, "numbers differ"),
         ("x" * 15, "numbers differ"),
-        ("x" * 16, "open"),
     ],
 )
 def test_the_remark_is_the_longest_that_leaves_the_value_whole(value, label):
     assert row(voted("11.22", value=value)) == f"□ □ · □ □ {value}? {label}"
+
+
+@pytest.mark.parametrize(
+    ("value", "shown"),
+    [
+        ("x" * 16, "xxxxxxxx…xxxxxx?"),
+        ("set greeting-number one", "set gree…er one?"),
+        ("set greeting-number two", "set gree…er two?"),
+        ("set 都市 東京と大阪と京都", "set 都市…と京都?"),
+    ],
+)
+def test_a_long_value_gives_its_middle_to_the_remark(value, shown):
+    assert row(voted("11.22", value=value)) == f"□ □ · □ □ {shown} numbers differ"
+
+
+@pytest.mark.parametrize("width", range(60, 130, 7))
+@pytest.mark.parametrize(
+    "value", ["set a " + "x" * 80 + " end", "東" * 50 + "x end", "\x00" * 50 + "end"]
+)
+def test_the_remark_and_the_end_of_a_value_fit_every_width(value, width):
+    text = text_of(instance_row(voted("11.22", value=value), 1, columns(width)))
+    assert text.endswith("end?  numbers differ")
+    assert cell_len(text) <= width
 
 
 @pytest.mark.parametrize("width", [120, 200])
