@@ -26,8 +26,8 @@ INTRO: Final = (
     "Clients (C) submit values, leaders (L) propose, acceptors (A) vote.",
     "Phase 1: a leader sends prepare with a new number: 1.L2, L2's round 1.",
     "Acceptors promise to accept no lower number, and report their last vote.",
-    "Phase 2: the leader proposes the highest-numbered vote's value, or its own.",
-    "A quorum of votes under one number chooses that value for good.",
+    "Phase 2: the leader proposes the highest-numbered vote's value, and its own",
+    "only if no vote was reported. A quorum under one number chooses it for good.",
 )
 """Paxos in six lines, each of which fits an 80-column terminal."""
 

@@ -13,7 +13,7 @@ from paxos_tui.picture.parts import GLYPHS
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.command import call
-from tests.tui.driving import open_run, open_trace, painted
+from tests.tui.driving import open_console, open_run, open_trace, painted
 from tests.tui.lab_driving import open_lab
 from tests.tui.lessons import lesson
 
@@ -34,6 +34,14 @@ async def test_help_begins_with_paxos_in_six_lines() -> None:
         await console.press("question_mark")
         await console.until(lambda: "Paxos in six lines" in painted(console))
         assert [line in painted(console) for line in INTRO] == [True] * 6
+        assert "only if no vote was reported" in painted(console)
+
+
+async def test_the_first_page_of_the_help_fits_a_small_terminal() -> None:
+    async with open_console((80, 24)) as console:
+        await console.press("question_mark")
+        await console.until(lambda: "Paxos in six lines" in painted(console))
+        assert "Find any command or list by its name" in painted(console)
 
 
 async def test_help_in_a_lesson_begins_with_the_keys_of_its_page() -> None:
