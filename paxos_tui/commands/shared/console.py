@@ -32,6 +32,8 @@ class ConsoleSetup(NamedTuple):
 
 def require_terminal(instead: str) -> None:
     """Exit with an error unless on a terminal; `instead` is the headless command to suggest."""
+    if sys.stdin.isatty() and os.isatty(1) and not sys.stderr.isatty():
+        fail(f"the console draws on standard error: do not redirect that, or use: {instead}")
     if not (sys.stdin.isatty() and sys.stderr.isatty()):
         fail(f"the console needs a terminal; without one, use: {instead}")
     if (term := os.environ.get("TERM", "")).lower() in ("dumb", "unknown"):

@@ -224,6 +224,18 @@ def test_a_console_that_could_not_be_read_is_refused(term, arguments, reason) ->
         assert reason in terminal.text
 
 
+@pytest.mark.quick_one_in(3)
+@pytest.mark.parametrize(
+    ("others", "reason"),
+    [("", "draws on standard error"), ("<&2", "needs a terminal"), (">&2", "needs a terminal")],
+)
+def test_a_redirected_standard_error_is_named(others, reason, tmp_path) -> None:
+    errors = tmp_path / "errors.txt"
+    with Terminal(["sh", "-c", f'exec "$@" 2>"$0" {others}', str(errors), *PROGRAM]) as terminal:
+        assert terminal.read_until_exit() == 2
+    assert reason in errors.read_text()
+
+
 OLD_LOCALE = {"LC_ALL": "C", "PYTHONCOERCECLOCALE": "0", "PYTHONUTF8": "0"}
 
 
