@@ -103,10 +103,14 @@ class Cluster:
         A subscription without a callback can be read to its end afterwards. A disk silent for ten
         seconds (sixty while saving memory) closes in the background, and is named in `failures`.
 
-        In a callback this returns at once, and the cluster stops after the callback. In a signal
-        handler it waits as usual, unless stopping needs a lock of the interrupted call: then the
-        cluster stops after the handler. Ctrl-C interrupts only the waiting: the cluster keeps
-        stopping in the background, and the next `stop`, or the exit of the program, waits for it.
+        In a callback this returns at once, and the cluster stops after the callback. It does not
+        wait for a callback that joins its caller, even with a timeout. Ctrl-C interrupts only the
+        waiting: the cluster keeps stopping in the background, and the next `stop`, or the exit of
+        the program, waits for it.
+
+        In a signal handler it waits too, unless it sees that stopping needs a lock of the
+        interrupted call: then the cluster stops after the handler. It can hang on other locks, such
+        as that of a `queue.Queue` shared with a callback, and on Python without the GIL.
         """
         self._parts.lifecycle.stop()
 

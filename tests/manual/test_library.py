@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import signal
 import subprocess
 import sys
 import textwrap
@@ -50,8 +51,12 @@ def test_the_examples_run_one_after_the_other_in_one_folder(tmp_path, monkeypatc
         exec(program, {"__name__": "__main__"})  # each has its own imports
         assert VARYING.sub("", capsys.readouterr().out) == VARYING.sub("", output)
 
-    for example in in_process:
-        run(*example)
+    previous = signal.getsignal(signal.SIGTERM)
+    try:
+        for example in in_process:
+            run(*example)
+    finally:
+        signal.signal(signal.SIGTERM, previous)
     with LocalCluster(tmp_path / "demo", on_thread=True, leaders=1, acceptors=1, clients=1):
         run(*connecting)
 
