@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from paxos_engine.ladder.label_parts import doubled_count, has_crossed_arrow
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import NOW
 from paxos_engine.ladder.short_labels import short_labels
@@ -214,3 +215,14 @@ def test_duplicates_come_first_if_each_cross_has_an_arrow_of_its_own():
 def test_a_note_in_a_diagram_does_not_call_a_link_lost_that_a_try_got_through():
     row = last_row("L1", ACCEPT, "L2:loss L2:arrives")
     assert arrows(row)[-1].endswith("(2 tries), 1 try lost from L1 to L2")
+
+
+def test_first_votes_count_arrows_and_put_their_duplicates_first():
+    vote = msg.Accepted(NUMBER, ((1, 1),))
+    events = [("A1", ev.Sent("m1", "L1", vote, 0)), ("L1", ev.Lost("m1", "A1", "loss"))]
+    events += [("A2", ev.Sent("m2", "L1", vote, 0)), ("L1", ev.Delivered("m2", "A2"))]
+    [row] = ladder_of(trace(*events)).rows
+    with_duplicates(row)
+    row.messages.append(row.messages[-1])  # as for another command of a burst
+    assert doubled_count(row, NOW) == 1
+    assert not has_crossed_arrow(row, NOW)
