@@ -47,6 +47,7 @@ class LeaderLogs:
         self._restored = False
         self._lock = threading.RLock()
         self._closed = False
+        self._ending: list[Subscription] = []  # those with a callback, at the time of `close`
         self._make_error: Callable[[], ClusterFailed] | None = None
 
     def log(self, leader: str) -> ReplicatedLog:
@@ -103,8 +104,8 @@ class LeaderLogs:
 
     @property
     def has_running_callbacks(self) -> bool:
-        """Whether the callback thread of any subscription is alive."""
-        return any(it._thread and it._thread.is_alive() for it in self._subscriptions)
+        """Whether a callback that `close` has found is still at work."""
+        return any(it._thread and it._thread.is_alive() for it in self._ending)
 
     @property
     def positions(self) -> list[tuple[int, int]]:
@@ -126,12 +127,13 @@ class LeaderLogs:
     def close(self) -> None:
         """End every subscription after its last command."""
         self._closed = True
+        self._ending = [it for it in self._subscriptions if it._thread]
         for subscription in self._subscriptions:
             subscription._finish(self._make_error)
 
     def join(self) -> None:
         """After `close`, wait until the callbacks have had every command."""
-        for subscription in self._subscriptions:
+        for subscription in self._ending:
             subscription._join()
 
     @property

@@ -178,6 +178,7 @@ class NodeLoop:
         except BaseException as error:
             for node in self._nodes:
                 node.break_down(error)
+        self._thread_id = 0  # a new thread may get the same id, and would seem to be in a callback
 
     def step(self) -> float:
         """Serve the nodes once; return the seconds until a timer is due, or 0 if any had work."""

@@ -323,3 +323,50 @@ def test_a_subscriber_that_joins_one_caller_of_stop_is_awaited_by_the_next(timeo
         answered.set()
         result_in_time(worker.join)
     assert len(subscriber.commands) == 2
+
+
+def test_a_second_stop_does_not_wait_for_a_subscriber_that_came_too_late():
+    may_end = threading.Event()
+    is_calling = threading.Event()
+    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        cluster.submit("incr n").result(WAIT_TIMEOUT)
+
+    def subscribe_late():
+        with at_each_line(lambda place: is_calling.wait(0.002)):  # the callback starts first
+            cluster.subscribe(lambda command: (is_calling.set(), may_end.wait()))
+
+    late = threading.Thread(target=subscribe_late, daemon=True)
+    late.start()
+    try:
+        until(lambda: any(it._closed for it in cluster._parts.histories._subscriptions))
+        result_in_time(cluster.stop)
+    finally:
+        may_end.set()
+        late.join()
+
+
+def test_a_thread_with_the_id_of_an_ended_loop_is_in_no_callback(monkeypatch):
+    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        [loop] = cluster._parts.loops
+        until(lambda: loop.has_thread)
+        loop_id = loop._thread_id
+    with monkeypatch.context() as patch:
+        patch.setattr(threading, "get_ident", lambda: loop_id)
+        assert not loop.is_current
+    assert loop.has_thread
+
+
+def test_stop_waits_for_a_callback_that_has_closed_its_subscription_and_stopped_the_cluster():
+    subscriber = SlowSubscriber()
+
+    def on_command(command):
+        subscription.close()
+        cluster.stop()
+        until(lambda: cluster._parts.histories._closed)
+        subscriber.on_command(command)
+
+    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        subscription = cluster.subscribe(on_command)
+        cluster.submit("incr n")
+        until(lambda: has_stopped(cluster))
+    assert len(subscriber.commands) == 1
