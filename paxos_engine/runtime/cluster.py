@@ -109,8 +109,9 @@ class Cluster:
         the program, waits for it.
 
         In a signal handler it waits too, unless it sees that stopping needs a lock of the
-        interrupted call: then the cluster stops after the handler. It can hang on other locks, such
-        as that of a `queue.Queue` shared with a callback, and on Python without the GIL.
+        interrupted call: then the cluster stops after the handler. It hangs on a lock that it
+        cannot see, as in a `queue.Queue` shared with a callback. With greenlets, or on Python
+        without the GIL, it sees no locks or joins.
         """
         self._parts.lifecycle.stop()
 
