@@ -1,4 +1,4 @@
-"""Frees a lock that Ctrl-C has left held: `with` can skip its exit on a Condition, or on 3.14."""
+"""Cleans up after Ctrl-C, which can leave a `with` holding a Condition, or on 3.14 any lock."""
 
 from collections.abc import Callable
 from typing import Any, TypeVar
@@ -6,12 +6,15 @@ from typing import Any, TypeVar
 T = TypeVar("T")
 
 
-def call_interruptibly(lock: Any, function: Callable[..., T], *args: object) -> T:
-    """Return `function(*args)`, which takes `lock`, an RLock or a Condition."""
-    was_owned = lock._is_owned()  # noqa: SLF001 - as by a call that a signal handler interrupts
+def call_interruptibly(
+    lock: Any, function: Callable[..., T], *args: object, cleanup: Callable[[], None] = lambda: None
+) -> T:
+    """Return `function(*args)`. If that raises, free its re-entrant `lock`, and call `cleanup`."""
+    was_owned = lock._is_owned()  # noqa: SLF001 - by the call that a signal handler has interrupted
     try:
         return function(*args)
     except BaseException:
         if lock._is_owned() and not was_owned:  # noqa: SLF001
             lock.release()
+        cleanup()
         raise

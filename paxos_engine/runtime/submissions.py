@@ -136,11 +136,8 @@ class Submissions:
             TypeError: it is neither text nor bytes.
         """
         check_value(value)
-        try:
-            call_interruptibly(self._lock, self._enqueue, value, callback)
-        except BaseException:  # such as Ctrl-C: later commands rely on the first one's wake-up
-            self._wake()
-            raise
+        # Later commands rely on the wake-up for the first in the queue.
+        call_interruptibly(self._lock, self._enqueue, value, callback, cleanup=self._wake)
 
     def _enqueue(self, value: str | bytes, callback: OutcomeCallback) -> None:
         with self._lock:

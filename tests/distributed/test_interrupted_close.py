@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
+from unittest.mock import DEFAULT, Mock
 
 import pytest
 
@@ -94,3 +95,13 @@ def test_close_ends_inside_submit_even_if_no_thread_can_be_seen(directory, monke
 def test_commands_are_answered_after_ctrl_c_inside_submit(directory):
     with connect(directory) as connection:
         interrupt_each_step_of_submit(connection.submit, connection)
+
+
+def test_ctrl_c_does_not_leave_a_queued_command_without_a_wake_up(directory, monkeypatch):
+    with connect(directory) as connection:
+        wake = Mock(wraps=connection._submitter._wake, side_effect=[KeyboardInterrupt, DEFAULT])
+        with monkeypatch.context() as patch:
+            patch.setattr(connection._submitter, "_wake", wake)
+            with pytest.raises(KeyboardInterrupt):
+                connection.submit("incr n")
+        assert wake.call_count == 2

@@ -171,7 +171,8 @@ class Submitter:
     def submit(self, value: str | bytes, callback: OutcomeCallback) -> None:
         """Queue a value; `callback` is called once, with its outcome."""
         check_value(value)
-        call_interruptibly(self._lock, self._enqueue, value, callback)
+        # Later commands rely on the wake-up for the first in the queue.
+        call_interruptibly(self._lock, self._enqueue, value, callback, cleanup=self._wake)
 
     def _enqueue(self, value: str | bytes, callback: OutcomeCallback) -> None:
         with self._lock:
@@ -206,7 +207,7 @@ class Submitter:
 
     def _wake(self) -> None:
         if not self.is_calling:
-            with contextlib.suppress(BlockingIOError):  # then it is about to wake anyway
+            with contextlib.suppress(OSError):  # then it is about to wake anyway, or has ended
                 self._wake_out.send(b"\0")
 
     def _refusal(self) -> str:
