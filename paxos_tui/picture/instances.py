@@ -24,6 +24,9 @@ SHARE: Final = "n%"
 DUPLICATE_REMARKS: Final = ("a duplicate: does nothing", "duplicate: no effect", "duplicate")
 DIVIDED_REMARKS: Final = ("open: proposal numbers differ", "open: numbers differ", "numbers differ")
 
+NEARBY_INSTANCES: Final = 10
+"""How many instances on each side of a row are searched for a value that would look the same."""
+
 NOT_SEEN = "before this recording: not seen"
 GONE = "no longer kept: go back to see it"
 
@@ -202,11 +205,7 @@ def _label(
         remark = f"chosen under {number}"
         return _value_with_remark(value_label(value, rivals), "fault", remark, "fault", width)
     if value is None:
-        candidate = view.candidate(instance)
-        text = Quoted(f"{value_label(candidate, rivals)}?" if candidate is not None else "")
-        remark = _open_remark(view, instance, width - cell_len(text) - 2)
-        if remark in DIVIDED_REMARKS:
-            text = fit_middle(text, width - len(remark) - 2)  # values often differ at their ends
+        text, remark = _open_label(view, instance, width)
         return _value_with_remark(text, "accepted", remark, "gap", width)
     if isinstance(value, Command) and value in view.done_before(instance):
         return _duplicate_label(value_label(value, rivals), width)
@@ -223,13 +222,30 @@ def _label(
     return _value_with_remark(value_label(value, rivals), "strong", remark, paint, width)
 
 
-def _open_remark(view: ClusterView, instance: int, room: int) -> str:
-    """Return the remark on a row without a chosen value. A reason is worded for `room` cells."""
+def _open_label(view: ClusterView, instance: int, width: int) -> tuple[str, str]:
+    """Return the text and the remark of a row without a chosen value, for `width` cells."""
+    text = _candidate_text(view, instance)
     if view.is_incomplete(instance):
-        return "outcome not seen"
+        return text, "outcome not seen"
     if not has_divided_votes(view, instance, view.candidate(instance)):
-        return "open"
-    return next((it for it in DIVIDED_REMARKS if len(it) <= room), DIVIDED_REMARKS[-1])
+        return text, "open"
+    for remark in DIVIDED_REMARKS:
+        room = width - len(remark) - 2
+        if cell_len(text) <= room:
+            return text, remark
+    cut = fit_middle(text, room)  # values often differ at their ends
+    nearby = range(max(1, instance - NEARBY_INSTANCES), instance + NEARBY_INSTANCES + 1)
+    for other in (_candidate_text(view, it) for it in nearby):
+        if fit_middle(other, room) == cut and fit(other, width) != fit(text, width):
+            return text, "open"  # the cut would hide where the two differ
+    return cut, remark
+
+
+def _candidate_text(view: ClusterView, instance: int) -> Quoted:
+    candidate = view.candidate(instance)
+    if candidate is None:
+        return Quoted("")
+    return Quoted(f"{value_label(candidate, rival_values(view, instance))}?")
 
 
 def _duplicate_label(text: str, width: int) -> list[Part]:

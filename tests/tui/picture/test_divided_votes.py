@@ -12,7 +12,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_tui.picture.columns import lay_out_overview
-from paxos_tui.picture.instances import instance_row
+from paxos_tui.picture.instances import NEARBY_INSTANCES, instance_row
 from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.stretches import stretch_row
 from tests.runtime.driving import new_cluster
@@ -88,6 +88,23 @@ def test_the_remark_and_the_end_of_a_value_fit_every_width(value, width):
     text = text_of(instance_row(voted("11.22", value=value), 1, columns(width)))
     assert text.endswith("end?  numbers differ")
     assert cell_len(text) <= width
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "label"),
+    [
+        ("set account-17 1000000", "set account-42 1000000", "set account-17 1000000? open"),
+        ("set account-17 1000000", "set account-17 1000000", "set acco…000000? numbers differ"),
+        ("set account-17 1000000", "set account-17 1000001", "set acco…000000? numbers differ"),
+        ("x" * 40 + "1" + "y" * 9, "x" * 40 + "2" + "y" * 9, "xxxxxxxx…yyyyyy? numbers differ"),
+    ],
+    ids=["in the middle", "nowhere", "at the end", "beyond the row"],
+)
+@pytest.mark.parametrize("other", [2, 1 + NEARBY_INSTANCES])
+def test_a_value_is_not_cut_where_it_differs_from_another(first, second, label, other):
+    view = voted("11.22", value=first)
+    emit(view, "A1", ev.AcceptedValue(other, NUMBERS["1"], Command("C1", 2, second), 2))
+    assert row(view) == f"□ □ · □ □ {label}"
 
 
 @pytest.mark.parametrize("width", [120, 200])
