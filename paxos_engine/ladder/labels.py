@@ -281,9 +281,13 @@ def _lost(row: Row, shown: list[RowMessage], at: int) -> Iterator[LabelPart]:
     elif lost:
         link, *others = {f"{message.sender} to {message.to}" for message in lost}
         count = f"{len(lost)}{_more_sign(list(row.until(at)))}"
-        tries = f"{count} {'try' if count == '1' else 'tries'} lost from {link}"
-        one = tries if has_crossed_arrow(row, at) else f"{link} lost"
-        yield LabelPart(f"{count} messages lost" if others else one, "why", "")
+        if others:
+            yield LabelPart(f"{count} messages lost", "why", "")
+        elif has_crossed_arrow(row, at):
+            noun = "try" if count == "1" else "tries"
+            yield LabelPart(f"{count} {noun} lost from {link}", "why", "")
+        else:
+            yield LabelPart(f"{link} lost", "why", "")
 
 
 def _seconds(seconds: float) -> str:

@@ -179,7 +179,8 @@ class MessageRows:
         if row.what in RESPONSE_KINDS or row.what in REPEATED_KINDS or row.again:
             nodes.add(message.to)
         # Nothing overtakes a leader's message across a split. A client's does arrive there.
-        is_across = len({message.sender, message.to} & self._table.fault_state.cut_off) == 1
+        cut_off = self._table.fault_state.cut_off
+        is_across = (message.sender in cut_off) != (message.to in cut_off)
         if is_across and row.what in ("prepare", "accept"):
             nodes.discard(message.to)
         if row.what == "accepted":

@@ -104,7 +104,7 @@ class LeaderLogs:
 
     @property
     def has_running_callbacks(self) -> bool:
-        """Whether a callback that `close` has found is still at work."""
+        """Whether the callback of a subscription that `close` has ended is still running."""
         return any(it._thread and it._thread.is_alive() for it in self._ending)
 
     @property
