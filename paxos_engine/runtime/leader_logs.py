@@ -43,6 +43,7 @@ class LeaderLogs:
         self._role_of = role_of
         # Weak, so that a dropped subscription costs nothing. A callback's thread keeps its own.
         self._references: tuple[weakref.ref[Subscription], ...] = ()
+        self._starting: dict[Subscription, threading.Lock] = {}  # each held by its `subscribe`
         self._applied = dict.fromkeys(self._leaders, 0)  # unlike a log, this survives a crash
         self._restored = False
         self._lock = threading.RLock()
@@ -77,18 +78,32 @@ class LeaderLogs:
         callback: Callable[[ChosenCommand | StateReached], None] | None,
     ) -> Subscription:
         """Create a subscription that follows the longest log; see `Subscription`."""
-        subscription = Subscription(self._logs, from_instance, callback)
+        subscription = Subscription(self._logs, from_instance)
         subscription._before_wait = self._before_wait
-        with self._lock:
-            self._references = tuple(map(weakref.ref, [*self._subscriptions, subscription]))
-            if self._restored:
-                subscription._set_present(self._present())
-        if self._closed:
+        self._starting[subscription] = threading.Lock()
+        try:
+            with self._starting[subscription]:
+                subscription._start_callback(callback)  # first, so that `close` finds its thread
+                with self._lock:
+                    subscriptions = [*self._subscriptions, subscription]
+                    self._references = tuple(map(weakref.ref, subscriptions))
+                    if self._restored:
+                        subscription._set_present(self._present())
+                is_too_late = self._closed  # before the callback can stop the cluster
+        finally:
+            del self._starting[subscription]
+        if is_too_late:
             subscription.close()
             warn_caller(ENDED.format("the cluster has stopped"))
         elif self._make_error is not None:
             subscription._finish(self._make_error)
         return subscription
+
+    def wait_for_subscribe(self, timeout: float) -> None:
+        """In a callback that is ahead of its `subscribe`, wait up to `timeout` seconds for that."""
+        for subscription, lock in self._starting.copy().items():
+            if subscription.is_calling and lock.acquire(timeout=timeout):
+                lock.release()
 
     def on_restored(self) -> None:
         """Note that the leaders have read their disks, which tells where "now" is."""
@@ -100,7 +115,7 @@ class LeaderLogs:
     @property
     def in_callback(self) -> bool:
         """Whether the current thread is the callback thread of a subscription."""
-        return any(subscription.is_calling for subscription in self._subscriptions)
+        return any(it.is_calling for it in (*self._starting.copy(), *self._subscriptions))
 
     @property
     def has_running_callbacks(self) -> bool:

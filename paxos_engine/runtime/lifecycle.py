@@ -109,6 +109,7 @@ class Lifecycle:
         """
         if os.getpid() != self._pid:
             return  # a fork must not close the parent's files and sockets
+        self._histories.wait_for_subscribe(STOP_WAIT_SECONDS)  # a signal handler may hold that up
         in_callback = (
             self._owner == threading.get_ident()
             or self._histories.in_callback

@@ -66,7 +66,7 @@ def test_the_exit_frees_a_cluster_without_unregistering_its_handler(monkeypatch)
     monkeypatch.setattr(atexit, "register", lambda *call: handlers.append(partial(*call)))
     monkeypatch.setattr(atexit, "unregister", unregistered.append)
     calls = []
-    histories = SimpleNamespace(in_callback=False, join=lambda: None)
+    histories = SimpleNamespace(in_callback=False, join=lambda: None, wait_for_subscribe=id)
     lifecycle = Lifecycle(lambda: None, lambda: calls.append("end"), [], histories)
     lifecycle.start()
     lifecycle = weakref.ref(lifecycle)

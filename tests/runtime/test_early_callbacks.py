@@ -1,0 +1,140 @@
+"""A callback that runs before `subscribe` has returned can stop its cluster, like any other."""
+
+from __future__ import annotations
+
+import threading
+import time
+from contextlib import contextmanager
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig
+from paxos_engine.runtime import lifecycle
+from paxos_engine.runtime.subscription import Subscription
+from tests.runtime.driving import WAIT_TIMEOUT
+from tests.runtime.interrupting import at_each_line, interrupted_at, result_in_time
+
+pytestmark = [pytest.mark.real_time, pytest.mark.filterwarnings("error::RuntimeWarning")]
+
+HISTORY = ["set a 1", "quit", "set b 2"]
+HEAD_START_SECONDS = 0.02
+
+
+class Subscriber:
+    """Stops its cluster at `quit`."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.values = []
+        self.is_stopping = threading.Event()
+        self.has_returned = threading.Event()
+
+    def __call__(self, command):
+        if command.value == "quit":
+            self.is_stopping.set()
+            self.cluster.stop()
+            self.has_returned.set()
+        self.values.append(command.value)
+
+
+@contextmanager
+def cluster_with_history():
+    with Cluster(ClusterConfig(1, 1, election_timeout=0.1, heartbeat_every=0.02)) as cluster:
+        for value in HISTORY:
+            cluster.submit(value).result(WAIT_TIMEOUT)
+        yield cluster
+
+
+def after_callback_start(monkeypatch, hook):
+    """Call `hook()` inside `subscribe`, once the callback's thread runs."""
+    start_callback = Subscription._start_callback
+
+    def start_and_call(subscription, callback):
+        start_callback(subscription, callback)
+        if callback is not None:
+            hook()
+
+    monkeypatch.setattr(Subscription, "_start_callback", start_and_call)
+
+
+@pytest.fixture
+def waiting_threads(monkeypatch):
+    """The names of the threads whose `stop` has waited for the cluster."""
+    names = set()
+    join = lifecycle.join_unless_deadlocked
+
+    def note_and_join(*args):
+        names.add(threading.current_thread().name)
+        return join(*args)
+
+    monkeypatch.setattr(lifecycle, "join_unless_deadlocked", note_and_join)
+    return names
+
+
+@pytest.fixture
+def _endless_patience(monkeypatch):
+    monkeypatch.setattr(lifecycle, "STOP_WAIT_SECONDS", WAIT_TIMEOUT)
+
+
+@pytest.mark.usefixtures("_endless_patience")
+def test_stop_returns_and_the_remaining_commands_follow(monkeypatch, waiting_threads):
+    def fall_behind():
+        assert subscriber.is_stopping.wait(WAIT_TIMEOUT)
+        subscriber.has_returned.wait(10 * HEAD_START_SECONDS)
+
+    after_callback_start(monkeypatch, fall_behind)
+    with cluster_with_history() as cluster:
+        subscriber = Subscriber(cluster)
+        cluster.subscribe(subscriber)
+        result_in_time(subscriber.has_returned.wait)
+    assert subscriber.values == HISTORY
+    assert "paxos-subscription" not in waiting_threads
+
+
+@pytest.mark.usefixtures("_endless_patience")
+@pytest.mark.slow
+def test_the_callback_may_overtake_subscribe_at_every_line(waiting_threads):
+    places = {}
+    with cluster_with_history() as cluster, at_each_line(places.setdefault):
+        cluster.subscribe(id)
+    assert places
+    for place in places:
+        with cluster_with_history() as cluster:
+            subscriber = Subscriber(cluster)
+            with interrupted_at(place, lambda: time.sleep(HEAD_START_SECONDS)):
+                cluster.subscribe(subscriber)
+            result_in_time(subscriber.has_returned.wait)
+        assert subscriber.values == HISTORY, place
+    assert "paxos-subscription" not in waiting_threads
+
+
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+def test_stop_returns_although_subscribe_waits_for_it(monkeypatch, waiting_threads):
+    monkeypatch.setattr(lifecycle, "STOP_WAIT_SECONDS", HEAD_START_SECONDS)
+    after_callback_start(monkeypatch, lambda: result_in_time(subscriber.has_returned.wait))
+    with cluster_with_history() as cluster:
+        subscriber = Subscriber(cluster)
+        cluster.subscribe(subscriber)
+    assert "paxos-subscription" not in waiting_threads
+
+
+@pytest.mark.usefixtures("_endless_patience")
+def test_no_other_thread_waits_for_subscribe_and_a_late_subscriber_is_warned(monkeypatch):
+    with cluster_with_history() as cluster:
+        after_callback_start(monkeypatch, lambda: result_in_time(cluster.stop))
+        with pytest.warns(RuntimeWarning, match="the cluster has stopped"):
+            cluster.subscribe(id)
+
+
+@pytest.mark.usefixtures("_endless_patience")
+def test_ctrl_c_inside_subscribe_does_not_hold_up_the_stop(monkeypatch):
+    def interrupt():
+        assert subscriber.is_stopping.wait(WAIT_TIMEOUT)
+        raise KeyboardInterrupt
+
+    after_callback_start(monkeypatch, interrupt)
+    with cluster_with_history() as cluster:
+        subscriber = Subscriber(cluster)
+        with pytest.raises(KeyboardInterrupt):
+            cluster.subscribe(subscriber)
+        result_in_time(subscriber.has_returned.wait)
