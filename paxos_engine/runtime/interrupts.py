@@ -1,5 +1,6 @@
-"""Cleans up after Ctrl-C, which can leave a `with` holding a Condition, or on 3.14 any lock."""
+"""Passes on a signal handler's error, which can leave a Condition held, or on 3.14 any lock."""
 
+import socket
 from collections.abc import Callable
 from typing import Any, TypeVar
 
@@ -18,3 +19,13 @@ def call_interruptibly(
             lock.release()
         cleanup()
         raise
+
+
+def send_wake_up(writer: socket.socket, reader: socket.socket) -> None:
+    """Wake the thread that reads a non-blocking socket pair, unless the pair is full or closed."""
+    try:
+        writer.send(b"\0")
+    except OSError as error:
+        is_closed = -1 in (writer.fileno(), reader.fileno())
+        if not (is_closed or isinstance(error, BlockingIOError)):
+            raise  # a signal handler's, such as the TimeoutError of an alarm

@@ -16,6 +16,7 @@ from typing import Final, TypeAlias
 
 from paxos_engine.roles.effects import earliest
 from paxos_engine.runner import THREADS, Runner
+from paxos_engine.runtime.interrupts import send_wake_up
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.ui_priority import UiPriority
@@ -151,9 +152,7 @@ class NodeLoop:
             return  # the loop checks for posted work before it sleeps
         try:
             self._woken = True
-            self._wake_out.send(b"\0")
-        except OSError:
-            pass  # a full pipe means that the thread is about to wake; a closed one, that it ended
+            send_wake_up(self._wake_out, self._wake_in)
         except BaseException:  # such as Ctrl-C; without a byte, nothing would clear the flag
             self._woken = False
             raise

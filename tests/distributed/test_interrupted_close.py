@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from types import SimpleNamespace
 from unittest.mock import DEFAULT, Mock
 
@@ -12,6 +13,7 @@ from paxos_engine.runtime import deadlock
 from tests.distributed.harness import LocalCluster, wait_for
 from tests.runtime.driving import WAIT_TIMEOUT
 from tests.runtime.interrupting import (
+    HANDLER_ERRORS,
     at_each_line,
     interrupt_each_step_of_submit,
     interrupted_at,
@@ -95,6 +97,25 @@ def test_close_ends_inside_submit_even_if_no_thread_can_be_seen(directory, monke
 def test_commands_are_answered_after_ctrl_c_inside_submit(directory):
     with connect(directory) as connection:
         interrupt_each_step_of_submit(connection.submit, connection)
+
+
+@pytest.mark.quick_one_in(5)
+@pytest.mark.parametrize("error", HANDLER_ERRORS, ids=repr)
+@pytest.mark.parametrize("method", ["submit", "submit_then"])
+def test_a_signal_handlers_error_reaches_the_program(directory, method, error):
+    with connect(directory) as connection:
+        submit = getattr(connection, method)
+        if method == "submit_then":
+            submit = partial(submit, told=id)
+        interrupt_each_step_of_submit(submit, connection, error)
+
+
+def test_a_closed_wake_up_socket_does_not_hide_a_signal_handlers_error(directory, monkeypatch):
+    connection = connect(directory)
+    connection.close()
+    monkeypatch.setattr(connection._submitter, "_enqueue", Mock(side_effect=TimeoutError))
+    with pytest.raises(TimeoutError):
+        connection.submit("incr n")
 
 
 def test_ctrl_c_does_not_leave_a_queued_command_without_a_wake_up(directory, monkeypatch):

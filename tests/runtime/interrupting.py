@@ -2,14 +2,25 @@
 
 from __future__ import annotations
 
+import errno
+import gc
 import itertools
 import sys
+import uuid
 from concurrent.futures import Future
 from contextlib import contextmanager
 from functools import partial
 from threading import Thread
 
 from tests.runtime.driving import WAIT_TIMEOUT
+
+HANDLER_ERRORS = (
+    TimeoutError("time is up"),
+    TimeoutError(errno.ETIMEDOUT, "time is up"),
+    OSError(errno.ETIME, "time is up"),
+    BrokenPipeError(errno.EPIPE, "the handler has printed to a closed pipe"),
+)
+"""What a signal handler may raise, and could be taken for an error of a socket."""
 
 _PACKAGES = ("paxos_engine", "concurrent")
 
@@ -55,35 +66,43 @@ def result_in_time(function, *args):
     return outcome.result()
 
 
-def is_interrupted(call, step):
-    """Make `call()` with Ctrl-C at its `step`; return False if it has fewer steps.
+def is_interrupted(call, step, error=None):
+    """Make `call()` with `error`, or Ctrl-C, at its `step`; return False if it has fewer steps.
 
     A step is a call, or a return from C, which is where Python looks for signals.
+    An `error` that is raised must reach the caller.
     """
     steps = itertools.count()
+    expected = type(error) if error else KeyboardInterrupt
 
     def profile(frame, event, argument):
         is_ours = frame.f_globals["__name__"].startswith("tests.")
         if event in ("call", "c_return") and not is_ours and next(steps) == step:
-            raise KeyboardInterrupt
+            raise error or KeyboardInterrupt
 
+    was_collecting = gc.isenabled()
+    gc.disable()  # Python ignores what a finalizer raises
     try:
         sys.setprofile(profile)
         call()
-    except KeyboardInterrupt:
+    except expected:
         return True
     finally:
         sys.setprofile(None)
+        if was_collecting:
+            gc.enable()
+    assert error is None or next(steps) <= step, f"{error!r} is lost at step {step}"
     return False
 
 
-def interrupt_each_step_of_submit(submit, client):
+def interrupt_each_step_of_submit(submit, client, error=None):
     """Interrupt `submit(value)` everywhere, and check that another thread is still answered."""
+    key = uuid.uuid4().hex  # tests may share a cluster
     for step in itertools.count():
-        if not is_interrupted(partial(submit, f"incr once-{step}"), step):
+        if not is_interrupted(partial(submit, f"incr {key}-{step}"), step, error):
             break
         for _ in range(2):
-            result_in_time(lambda: client.submit("incr later").result())
-        assert client.submit(f"get once-{step}").result().result in ("1", "(none)")
+            result_in_time(lambda: client.submit(f"incr {key}").result())
+        assert client.submit(f"get {key}-{step}").result().result in ("1", "(none)")
     assert step > 5
-    assert client.submit("get later").result(WAIT_TIMEOUT).result == str(2 * step)
+    assert client.submit(f"get {key}").result(WAIT_TIMEOUT).result == str(2 * step)

@@ -1,4 +1,4 @@
-"""A program that survives Ctrl-C inside a call gets its later commands answered as usual."""
+"""Ctrl-C or an alarm inside a call reaches the program, whose later commands are answered."""
 
 from __future__ import annotations
 
@@ -13,7 +13,12 @@ from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.runtime.interrupts import call_interruptibly
 from paxos_engine.runtime.waits import ReplyFuture
 from tests.runtime.driving import WAIT_TIMEOUT
-from tests.runtime.interrupting import interrupt_each_step_of_submit, is_interrupted, result_in_time
+from tests.runtime.interrupting import (
+    HANDLER_ERRORS,
+    interrupt_each_step_of_submit,
+    is_interrupted,
+    result_in_time,
+)
 
 pytestmark = pytest.mark.real_time
 
@@ -32,6 +37,39 @@ def test_ctrl_c_inside_submit(cluster):
 
 def test_ctrl_c_inside_submit_then(cluster):
     interrupt_each_step_of_submit(partial(cluster.submit_then, told=id), cluster)
+
+
+@pytest.mark.parametrize("error", HANDLER_ERRORS, ids=repr)
+@pytest.mark.parametrize("method", ["submit", "submit_then"])
+def test_a_signal_handlers_error_reaches_the_program(cluster, method, error):
+    submit = cluster.submit if method == "submit" else partial(cluster.submit_then, told=id)
+
+    def submit_to_sleeping_loop(value):
+        node_loop._woken = False  # otherwise it may leave out the wake-up
+        submit(value)
+
+    [node_loop] = cluster._parts.loops
+    interrupt_each_step_of_submit(submit_to_sleeping_loop, cluster, error)
+
+
+@pytest.mark.parametrize("state", ["full", "reader closed", "writer closed"])
+def test_a_full_or_closed_wake_up_socket_raises_nothing(state):
+    cluster = Cluster(ClusterConfig(1, 1))  # not started, so that nothing reads the socket
+    [node_loop] = cluster._parts.loops
+    node_loop._drain_wake_up()
+    if state == "full":
+        with suppress(BlockingIOError):
+            while True:
+                node_loop._wake_out.send(b"\0")
+    elif state == "reader closed":
+        node_loop._wake_in.close()
+    else:
+        node_loop._wake_out.close()
+    try:
+        cluster.submit("incr n")
+        assert cluster.unanswered == 1
+    finally:
+        cluster.stop()
 
 
 def test_ctrl_c_before_the_byte_that_wakes_the_loop_does_not_hold_it_back(monkeypatch):

@@ -7,7 +7,6 @@ another session, so a command goes to a second one only if the first has decline
 from __future__ import annotations
 
 import atexit
-import contextlib
 import logging
 import os
 import socket
@@ -42,7 +41,7 @@ from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.deadlock import join_unless_deadlocked
 from paxos_engine.runtime.failures import ClusterFailed, NotSent, OutcomeUnknown, not_sent
-from paxos_engine.runtime.interrupts import call_interruptibly
+from paxos_engine.runtime.interrupts import call_interruptibly, send_wake_up
 from paxos_engine.runtime.submissions import (
     PROGRAM_EXITS,
     OutcomeCallback,
@@ -207,8 +206,7 @@ class Submitter:
 
     def _wake(self) -> None:
         if not self.is_calling:
-            with contextlib.suppress(OSError):  # then it is about to wake anyway, or has ended
-                self._wake_out.send(b"\0")
+            send_wake_up(self._wake_out, self._wake_in)
 
     def _refusal(self) -> str:
         return next((link.error for link in self._links if link.error), "")
