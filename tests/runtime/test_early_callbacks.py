@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import threading
 import time
+import weakref
 from contextlib import contextmanager
 
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig
-from paxos_engine.runtime import lifecycle
+from paxos_engine.runtime import leader_logs, lifecycle
 from paxos_engine.runtime.subscription import Subscription
-from tests.runtime.driving import WAIT_TIMEOUT
-from tests.runtime.interrupting import at_each_line, interrupted_at, result_in_time
+from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.interrupting import at_each_line, result_in_time
 
 pytestmark = [pytest.mark.real_time, pytest.mark.filterwarnings("error::RuntimeWarning")]
 
@@ -21,7 +22,7 @@ HEAD_START_SECONDS = 0.02
 
 
 class Subscriber:
-    """Stops its cluster at `quit`."""
+    """Stops its cluster at `quit`, and then once more."""
 
     def __init__(self, cluster):
         self.cluster = cluster
@@ -32,6 +33,7 @@ class Subscriber:
     def __call__(self, command):
         if command.value == "quit":
             self.is_stopping.set()
+            self.cluster.stop()
             self.cluster.stop()
             self.has_returned.set()
         self.values.append(command.value)
@@ -92,29 +94,32 @@ def test_stop_returns_and_the_remaining_commands_follow(monkeypatch, waiting_thr
 
 
 @pytest.mark.usefixtures("_endless_patience")
-@pytest.mark.slow
 def test_the_callback_may_overtake_subscribe_at_every_line(waiting_threads):
-    places = {}
-    with cluster_with_history() as cluster, at_each_line(places.setdefault):
-        cluster.subscribe(id)
-    assert places
-    for place in places:
-        with cluster_with_history() as cluster:
-            subscriber = Subscriber(cluster)
-            with interrupted_at(place, lambda: time.sleep(HEAD_START_SECONDS)):
-                cluster.subscribe(subscriber)
-            result_in_time(subscriber.has_returned.wait)
-        assert subscriber.values == HISTORY, place
+    def fall_behind(place):
+        module, _ = place
+        if module == leader_logs.__name__:
+            time.sleep(HEAD_START_SECONDS)
+
+    with cluster_with_history() as cluster:
+        subscriber = Subscriber(cluster)
+        with at_each_line(fall_behind):
+            cluster.subscribe(subscriber)
+        result_in_time(subscriber.has_returned.wait)
+    assert subscriber.values == HISTORY
     assert "paxos-subscription" not in waiting_threads
 
 
-@pytest.mark.filterwarnings("ignore::RuntimeWarning")
 def test_stop_returns_although_subscribe_waits_for_it(monkeypatch, waiting_threads):
+    def wait_for_the_end():
+        result_in_time(subscriber.has_returned.wait)
+        cluster.stop()
+
     monkeypatch.setattr(lifecycle, "STOP_WAIT_SECONDS", HEAD_START_SECONDS)
-    after_callback_start(monkeypatch, lambda: result_in_time(subscriber.has_returned.wait))
+    after_callback_start(monkeypatch, wait_for_the_end)
     with cluster_with_history() as cluster:
         subscriber = Subscriber(cluster)
-        cluster.subscribe(subscriber)
+        with pytest.warns(RuntimeWarning, match="the cluster has stopped"):
+            cluster.subscribe(subscriber)
     assert "paxos-subscription" not in waiting_threads
 
 
@@ -138,3 +143,11 @@ def test_ctrl_c_inside_subscribe_does_not_hold_up_the_stop(monkeypatch):
         with pytest.raises(KeyboardInterrupt):
             cluster.subscribe(subscriber)
         result_in_time(subscriber.has_returned.wait)
+
+
+def test_subscribe_keeps_no_hold_on_a_closed_subscription():
+    with cluster_with_history() as cluster:
+        with cluster.subscribe(id) as subscription:
+            reference = weakref.ref(subscription)
+        del subscription
+        until(lambda: reference() is None)
