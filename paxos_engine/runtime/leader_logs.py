@@ -85,8 +85,7 @@ class LeaderLogs:
             with self._starting[subscription]:
                 subscription._start_callback(callback)  # first, so that `close` finds its thread
                 with self._lock:
-                    subscriptions = [*self._subscriptions, subscription]
-                    self._references = tuple(map(weakref.ref, subscriptions))
+                    self._references = tuple(map(weakref.ref, [*self._subscriptions, subscription]))
                     if self._restored:
                         subscription._set_present(self._present())
                 is_too_late = self._closed  # before the callback can stop the cluster

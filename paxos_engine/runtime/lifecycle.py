@@ -109,7 +109,8 @@ class Lifecycle:
         """
         if os.getpid() != self._pid:
             return  # a fork must not close the parent's files and sockets
-        self._histories.wait_for_subscribe(STOP_WAIT_SECONDS)  # a signal handler may hold that up
+        if not self._stopping:  # otherwise it ends whether we wait or not
+            self._histories.wait_for_subscribe(STOP_WAIT_SECONDS)  # a signal may hold that up
         in_callback = (
             self._owner == threading.get_ident()
             or self._histories.in_callback

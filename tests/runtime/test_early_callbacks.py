@@ -132,6 +132,15 @@ def test_no_other_thread_waits_for_subscribe_and_a_late_subscriber_is_warned(mon
 
 
 @pytest.mark.usefixtures("_endless_patience")
+def test_stop_does_not_wait_for_subscribe_once_the_cluster_is_stopping(monkeypatch):
+    after_callback_start(monkeypatch, lambda: result_in_time(subscriber.has_returned.wait))
+    with cluster_with_history() as cluster:
+        subscriber = Subscriber(cluster)
+    with pytest.warns(RuntimeWarning, match="the cluster has stopped"):
+        cluster.subscribe(subscriber)
+
+
+@pytest.mark.usefixtures("_endless_patience")
 def test_ctrl_c_inside_subscribe_does_not_hold_up_the_stop(monkeypatch):
     def interrupt():
         assert subscriber.is_stopping.wait(WAIT_TIMEOUT)
