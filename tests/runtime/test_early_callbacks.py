@@ -48,15 +48,18 @@ def cluster_with_history():
 
 
 def after_callback_start(monkeypatch, hook):
-    """Call `hook()` inside `subscribe`, once the callback's thread runs."""
+    """Call `hook()` inside `subscribe`, once the callback's thread runs; list the subscriptions."""
+    started = []
     start_callback = Subscription._start_callback
 
     def start_and_call(subscription, callback):
         start_callback(subscription, callback)
         if callback is not None:
+            started.append(subscription)
             hook()
 
     monkeypatch.setattr(Subscription, "_start_callback", start_and_call)
+    return started
 
 
 @pytest.fixture
@@ -146,12 +149,13 @@ def test_ctrl_c_inside_subscribe_does_not_hold_up_the_stop(monkeypatch):
         assert subscriber.is_stopping.wait(WAIT_TIMEOUT)
         raise KeyboardInterrupt
 
-    after_callback_start(monkeypatch, interrupt)
+    started = after_callback_start(monkeypatch, interrupt)
     with cluster_with_history() as cluster:
         subscriber = Subscriber(cluster)
         with pytest.raises(KeyboardInterrupt):
             cluster.subscribe(subscriber)
         result_in_time(subscriber.has_returned.wait)
+    started[0].close()  # the cluster does not know it, so its thread would stay
 
 
 def test_subscribe_keeps_no_hold_on_a_closed_subscription():
