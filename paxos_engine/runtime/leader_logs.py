@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import threading
+import time
 import weakref
 from collections.abc import Callable, Iterable
 
@@ -43,7 +44,7 @@ class LeaderLogs:
         self._role_of = role_of
         # Weak, so that a dropped subscription costs nothing. A callback's thread keeps its own.
         self._references: tuple[weakref.ref[Subscription], ...] = ()
-        self._starting: dict[Subscription, threading.Lock] = {}  # each held by its `subscribe`
+        self._starting: set[Subscription] = set()  # those whose `subscribe` is under way
         self._applied = dict.fromkeys(self._leaders, 0)  # unlike a log, this survives a crash
         self._restored = False
         self._lock = threading.RLock()
@@ -80,17 +81,16 @@ class LeaderLogs:
         """Create a subscription that follows the longest log; see `Subscription`."""
         subscription = Subscription(self._logs, from_instance)
         subscription._before_wait = self._before_wait
-        self._starting[subscription] = threading.Lock()
         try:
-            with self._starting[subscription]:
-                subscription._start_callback(callback)  # first, so that `close` finds its thread
-                with self._lock:
-                    self._references = tuple(map(weakref.ref, [*self._subscriptions, subscription]))
-                    if self._restored:
-                        subscription._set_present(self._present())
-                is_too_late = self._closed  # before the callback can stop the cluster
+            self._starting.add(subscription)
+            subscription._start_callback(callback)  # first, so that `close` finds its thread
+            with self._lock:
+                self._references = tuple(map(weakref.ref, [*self._subscriptions, subscription]))
+                if self._restored:
+                    subscription._set_present(self._present())
+            is_too_late = self._closed  # before the callback can stop the cluster
         finally:
-            del self._starting[subscription]
+            self._starting.discard(subscription)
         if is_too_late:
             subscription.close()
             warn_caller(ENDED.format("the cluster has stopped"))
@@ -99,10 +99,11 @@ class LeaderLogs:
         return subscription
 
     def wait_for_subscribe(self, timeout: float) -> None:
-        """In a callback that is ahead of its `subscribe`, wait up to `timeout` seconds for that."""
-        for subscription, lock in self._starting.copy().items():
-            if subscription.is_calling and lock.acquire(timeout=timeout):
-                lock.release()
+        """In a callback, wait up to `timeout` seconds for its `subscribe` to end, or `close`."""
+        own = {it for it in self._starting.copy() if it.is_calling}
+        end = time.monotonic() + timeout
+        while own & self._starting and not self._closed and time.monotonic() < end:
+            threading.Event().wait(0.001)  # `time.sleep` may be unpatched, and block all greenlets
 
     def on_restored(self) -> None:
         """Note that the leaders have read their disks, which tells where "now" is."""

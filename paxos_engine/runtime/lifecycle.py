@@ -109,8 +109,7 @@ class Lifecycle:
         """
         if os.getpid() != self._pid:
             return  # a fork must not close the parent's files and sockets
-        if not self._stopping:  # otherwise it ends whether we wait or not
-            self._histories.wait_for_subscribe(STOP_WAIT_SECONDS)  # a signal may hold that up
+        self._histories.wait_for_subscribe(STOP_WAIT_SECONDS)  # or commands would be dropped
         in_callback = (
             self._owner == threading.get_ident()
             or self._histories.in_callback

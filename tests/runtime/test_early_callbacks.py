@@ -144,6 +144,21 @@ def test_stop_does_not_wait_for_subscribe_once_the_cluster_is_stopping(monkeypat
 
 
 @pytest.mark.usefixtures("_endless_patience")
+def test_a_signal_handlers_stop_ends_the_wait_and_the_remaining_commands_follow(monkeypatch):
+    def stop_in_handler(subscription, instance):
+        assert subscriber.is_stopping.wait(WAIT_TIMEOUT)
+        time.sleep(HEAD_START_SECONDS)
+        cluster.stop()
+
+    with cluster_with_history() as cluster:
+        subscriber = Subscriber(cluster)
+        monkeypatch.setattr(Subscription, "_set_present", stop_in_handler)  # it is registered then
+        with pytest.warns(RuntimeWarning, match="the cluster has stopped"):
+            result_in_time(cluster.subscribe, subscriber)
+    assert subscriber.values == HISTORY
+
+
+@pytest.mark.usefixtures("_endless_patience")
 def test_ctrl_c_inside_subscribe_does_not_hold_up_the_stop(monkeypatch):
     def interrupt():
         assert subscriber.is_stopping.wait(WAIT_TIMEOUT)
