@@ -5,7 +5,6 @@ from __future__ import annotations
 import subprocess
 import sys
 import threading
-from importlib.util import find_spec
 
 import pytest
 
@@ -13,14 +12,9 @@ from paxos_engine import connect
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from tests.distributed import applications
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
-from tests.skips import needs_dev_extra
+from tests.skips import needs_gevent
 
 FORK_WARNING = "a subscription from before the fork calls back only in the parent\n"
-
-if sys.version_info < (3, 15):
-    needs_gevent = needs_dev_extra("gevent")
-else:
-    needs_gevent = pytest.mark.skipif(not find_spec("gevent"), reason="no gevent for Python 3.15")
 
 
 @pytest.fixture(scope="module")

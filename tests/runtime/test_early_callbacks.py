@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
 import threading
 import time
 import weakref
@@ -14,11 +16,37 @@ from paxos_engine.runtime import leader_logs, lifecycle
 from paxos_engine.runtime.subscription import Subscription
 from tests.runtime.driving import WAIT_TIMEOUT, until
 from tests.runtime.interrupting import at_each_line, result_in_time
+from tests.skips import needs_gevent
 
 pytestmark = [pytest.mark.real_time, pytest.mark.filterwarnings("error::RuntimeWarning")]
 
 HISTORY = ["set a 1", "quit", "set b 2"]
 HEAD_START_SECONDS = 0.02
+
+RESTART_UNDER_GEVENT = """
+import sys
+from gevent import monkey
+monkey.patch_all(time=sys.argv[2] == "True")
+from paxos_engine import Cluster, ClusterConfig
+from paxos_engine.runtime import lifecycle
+
+lifecycle.STOP_WAIT_SECONDS = 3600  # a wait that blocks the other greenlets must fail the test
+
+def on_command(command):
+    if command.value == "quit":
+        cluster.stop()
+    print(command.value)
+
+config = ClusterConfig(1, 1, data_dir=sys.argv[1])
+with Cluster(config) as cluster:
+    for value in sys.argv[3:]:
+        cluster.submit(value).result()
+cluster = Cluster(config).start()
+cluster.submit("again").result()
+cluster.subscribe(on_command)
+cluster.stop()
+Cluster(config).start()  # the directory is free, and the exit stops this one
+"""
 
 
 class Subscriber:
@@ -179,3 +207,14 @@ def test_subscribe_keeps_no_hold_on_a_closed_subscription():
             reference = weakref.ref(subscription)
         del subscription
         until(lambda: reference() is None)
+
+
+@pytest.mark.slow
+@needs_gevent
+@pytest.mark.parametrize("patches_time", [True, False])
+def test_a_restarted_program_stops_at_a_stored_command_under_gevent(patches_time, tmp_path):
+    arguments = [tmp_path / "data", str(patches_time), *HISTORY]
+    command = [sys.executable, "-c", RESTART_UNDER_GEVENT, *arguments]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_TIMEOUT, check=True)
+    assert done.stdout.splitlines() == [*HISTORY, "again"]
+    assert done.stderr == ""
