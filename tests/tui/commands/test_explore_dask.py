@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import subprocess
 import sys
@@ -38,6 +39,15 @@ def dask(*arguments: str, directory: Path) -> Iterator[None]:
             yield
         finally:
             process.kill()
+
+
+@pytest.fixture(autouse=True)
+def _no_garbage_collection() -> Iterator[None]:
+    """Dask deadlocks if an old client is collected on the thread that a new one is starting."""
+    gc.disable()
+    yield
+    gc.enable()
+    gc.collect()
 
 
 @pytest.fixture(scope="module")
