@@ -33,6 +33,7 @@ COMMITS = {
     "1.6.4": "d443e41",
     "1.6.5": "d867e68",
     "1.6.6": "17c5f3a",
+    "1.6.7": "ad2b445",
 }
 """The commit whose code wrote each folder. Two commits were released as 0.1.0."""
 
