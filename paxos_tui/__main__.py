@@ -32,7 +32,13 @@ def main() -> None:
     except KeyboardInterrupt:
         print("paxos-tui: stopped", file=sys.stderr)
         sys.exit(130)
-    except Exception:
+    except Exception as error:
+        from paxos_tui.console.working_folder import FOLDER_DELETED, is_in_deleted_folder
+
+        # The error of `os.getcwd` names no file.
+        if isinstance(error, FileNotFoundError) and not error.filename and is_in_deleted_folder():
+            print(f"paxos-tui: {FOLDER_DELETED}: cd to it again, or to another", file=sys.stderr)
+            sys.exit(2)
         traceback.print_exc()
         sys.exit(EXIT_INTERNAL_ERROR)
 

@@ -1,4 +1,4 @@
-"""Process I/O: pipes, other encodings, a full disk and a broken pipe."""
+"""Process I/O: pipes, other encodings, a full disk, a broken pipe and a deleted working folder."""
 
 from __future__ import annotations
 
@@ -146,9 +146,54 @@ def test_a_broken_pipe_is_not_reported_as_a_violation() -> None:
     assert (done.returncode, done.stderr) == (141, b"")
 
 
+def program_that_raises(error: str) -> list[str]:
+    """Return a command that runs the program with a defect."""
+    defect = f"def main(): raise {error}\ncli.main = main"
+    return [sys.executable, "-c", f"from paxos_tui import __main__, cli\n{defect}\n__main__.main()"]
+
+
 @pytest.mark.real_time
-def test_a_defect_of_the_program_is_no_broken_rule() -> None:
-    program = "from paxos_tui import __main__, cli\ncli.main = lambda: 1 / 0\n__main__.main()\n"
-    done = subprocess.run([sys.executable, "-c", program], capture_output=True, check=False)
+@pytest.mark.parametrize("error", ["ZeroDivisionError", "FileNotFoundError"])
+def test_a_defect_of_the_program_is_no_broken_rule(error: str) -> None:
+    done = subprocess.run(program_that_raises(error), capture_output=True, check=False)
     assert done.returncode == 70
-    assert b"ZeroDivisionError" in done.stderr
+    assert error.encode() in done.stderr
+
+
+def run_in_deleted_folder(folder: Path, *command: str) -> subprocess.CompletedProcess[str]:
+    """Run a command from a shell whose working folder was deleted."""
+    (folder / "logs").mkdir()
+    shell = ["sh", "-c", 'rmdir ../logs && exec "$@"', "sh", *command]
+    return subprocess.run(shell, cwd=folder / "logs", capture_output=True, text=True, check=False)
+
+
+@pytest.mark.real_time
+@pytest.mark.quick_one_in(3)
+@pytest.mark.parametrize(
+    "line",
+    [
+        "check run.jsonl",
+        "replay run.jsonl --ladder",
+        "explain run.jsonl",
+        "grade .",
+        "play S04 --headless --record run.jsonl",
+    ],
+)
+def test_a_relative_path_in_a_deleted_folder_gets_one_line(tmp_path: Path, line: str) -> None:
+    done = run_in_deleted_folder(tmp_path, *PROGRAM, *line.split())
+    said = "paxos-tui: the working folder was deleted: cd to it again, or to another\n"
+    assert (done.returncode, done.stderr) == (2, said)
+
+
+@pytest.mark.real_time
+def test_a_full_path_works_in_a_deleted_folder(tmp_path: Path) -> None:
+    done = run_in_deleted_folder(tmp_path, *PROGRAM, "check", str(FRESH))
+    assert (done.returncode, done.stderr) == (0, "")
+
+
+@pytest.mark.real_time
+@pytest.mark.parametrize("error", ["ZeroDivisionError", "FileNotFoundError(2, 'gone', '/a/file')"])
+def test_a_defect_keeps_its_traceback_in_a_deleted_folder(tmp_path: Path, error: str) -> None:
+    done = run_in_deleted_folder(tmp_path, *program_that_raises(error))
+    assert done.returncode == 70
+    assert "Traceback" in done.stderr
