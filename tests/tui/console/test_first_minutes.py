@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
+import re
+
 import pytest
 
 from tests.tui.driving import lines_of, open_console, painted
@@ -48,3 +51,13 @@ async def test_only_an_unbound_capital_of_a_bound_letter_gets_a_hint():
             assert console.last_message() == hint
         await console.press("s", "S")
         assert console.app.focused.value == "S"
+
+
+async def test_acceptors_say_when_they_last_heard_the_primary_lead():
+    async with open_console(SMALL) as console:
+        await console.wait_for_text("L2★")
+        await console.press("1", "2", "3")
+        await asyncio.sleep(12)  # without a quorum, L2's heartbeats no longer say that it leads
+        await console.press("p")
+        await asyncio.sleep(1.5)
+        assert re.search(r"last heard L2 lead  1\d\.\d s ago", painted(console))
