@@ -90,7 +90,9 @@ class Cluster:
 
         Raises:
             RuntimeError: it was stopped before, or this process is a fork of the one that made it.
-            StateMachineError: the machine failed on the stored snapshot or on a stored command.
+            StateMachineError: the machine failed on the stored snapshot, or on a command that was
+                applied before. If the command that broke the leaders fails again, `start`
+                succeeds, and later commands get `ClusterFailed`.
         """
         self._parts.lifecycle.start()
         return self

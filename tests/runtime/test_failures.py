@@ -59,6 +59,16 @@ def test_an_exception_in_apply_reaches_every_waiter_and_a_fixed_machine_continue
         small(machine=Sum, data_dir=tmp_path).start()
 
 
+def test_start_succeeds_after_the_command_that_broke_the_leaders(tmp_path: Path) -> None:
+    with small(machine=Sum, data_dir=tmp_path) as cluster, pytest.raises(ClusterFailed):
+        ask(cluster, "seven")
+    with (
+        small(machine=Sum, data_dir=tmp_path) as again,
+        pytest.raises(ClusterFailed, match="seven"),
+    ):
+        ask(again, "1")
+
+
 def cancelled(*args: object) -> NoReturn:
     raise asyncio.CancelledError
 
