@@ -387,7 +387,7 @@ def _pre_vote_reply(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]
     if row.number is None or not row.number.round:
         yield LabelPart("has heard no primary", "what")
         return
-    yield LabelPart("last heard", "what")
+    yield LabelPart("last heard", "what", "heard")
     yield LabelPart(f"{row.number.leader}", "number")
     yield LabelPart("lead", "what")  # an acceptor counts only the heartbeats that say "I lead"
     ago = min(

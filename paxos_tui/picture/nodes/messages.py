@@ -124,7 +124,7 @@ def _describe(body: msg.Message, sender: str, spans: Spans) -> str:
         case msg.Requests(commands=commands):
             return f"{len(commands):,} requests"
         case msg.PreVoteReply(number=number) if number.round:
-            return f"{phrase} {number.leader}"
+            return f"last heard {number.leader}"
         case msg.Decision():
             return f"{instances} chosen"
         case msg.CatchUpReply(entries=()):

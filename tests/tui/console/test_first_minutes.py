@@ -7,6 +7,7 @@ import re
 
 import pytest
 
+from paxos_engine import ClusterConfig
 from tests.tui.driving import lines_of, open_console, painted
 
 SMALL = (80, 24)
@@ -61,3 +62,12 @@ async def test_acceptors_say_when_they_last_heard_the_primary_lead():
         await console.press("p")
         await asyncio.sleep(1.5)
         assert re.search(r"last heard L2 lead  1\d\.\d s ago", painted(console))
+
+
+@pytest.mark.slow
+async def test_their_row_keeps_its_time_beside_nine_acceptors():
+    async with open_console(SMALL, ClusterConfig(acceptors=9, seed=1)) as console:
+        await console.wait_for_text("L2 leads")
+        await console.press("p")
+        await console.wait_for_text("L1 leads")
+        assert re.search(r"heard L2 lead  0\.\d s ago", painted(console))
