@@ -11,7 +11,7 @@ from functools import cache, partial
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.grader.alone.doubts import Doubt
-from paxos_engine.grader.alone.peers import NodeBounds
+from paxos_engine.grader.alone.peers import AttemptBounds, NodeBounds
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.alone.search import NodeSearch
 from paxos_engine.grader.budget import Budget, BudgetSpent
@@ -66,6 +66,8 @@ class Stage(NamedTuple):
             puts its first command there.
         grows: whether a higher effort continues its random runs.
         effort: the lowest effort at which it runs. Above 1, it continues an earlier stage.
+        needs_cut: whether it runs only if a search of a node was cut short. A pass needs no
+            minimum of its runs.
     """
 
     number: int
@@ -77,6 +79,7 @@ class Stage(NamedTuple):
     slot: int = 0
     grows: bool = False
     effort: int = 1
+    needs_cut: bool = False
 
     @property
     def title(self) -> str:
@@ -96,6 +99,8 @@ class Stage(NamedTuple):
         if isinstance(bounds, Bounds):
             goal = "safety and progress" if bounds.progress else "safety"
             return f"{goal}: {bounds.acceptors} acceptors, {numbers}"
+        if isinstance(bounds, AttemptBounds):
+            return f"a {role}: {bounds.numbers} attempts in a row, {bounds.acceptors} acceptors"
         if bounds.is_acceptor:
             return f"an acceptor: {numbers}"
         parts = ["after a nack" if bounds.is_outbid else numbers, counted(bounds.rivals, "rival")]
@@ -105,6 +110,9 @@ class Stage(NamedTuple):
 
 _OUTBID: Final = NodeBounds("L3", 2, rivals=1, votes=False, is_outbid=True)
 """Only a later round outbids the highest rank, so its own round has to jump."""
+
+_ATTEMPTS: Final = Stage(4, AttemptBounds("L2", 4, rivals=2), runs=400, budget=750_000)
+"""It comes last, so that it changes no counterexample that the other stages find."""
 
 STAGES: Final = (
     Stage(1, Bounds(3, 1, progress=True), budget=600_000),
@@ -121,6 +129,7 @@ STAGES: Final = (
     Stage(3, runs=500, budget=700_000, progress=True, grows=True),
     Stage(4, Bounds(3, 2), budget=2_400_000, needs_doubt=True),
     Stage(4, runs=2_000, budget=2_000_000, needs_doubt=True, grows=True),
+    _ATTEMPTS._replace(needs_cut=True, grows=True),
 )
 
 _IN_SLOT_1: Final = [  # the longest searches leave some of their time to the runs
@@ -147,6 +156,7 @@ LOG_STAGES: Final = (
     Stage(2, runs=1_000, budget=1_000_000, needs_doubt=True, slot=2),
     Stage(3, LogBounds(12, 4), runs=1_000, budget=2_400_000, progress=True, grows=True),
     Stage(4, LogBounds(4, 6), runs=1_500, budget=1_900_000, progress=True, grows=True),
+    _ATTEMPTS._replace(needs_cut=True, slot=1),
 )
 
 Report: TypeAlias = Callable[[Stage, int, float], None]
@@ -191,7 +201,7 @@ class Grade:
     def limit(self) -> str:
         """Why the search is incomplete, or empty."""
         for stage, runs, _ in reversed(self.searched):
-            if runs < min(MIN_RUNS, stage.runs) and stage in self.cut:
+            if runs < min(MIN_RUNS, stage.runs) and stage in self.cut and not stage.needs_cut:
                 return f"the budget lasted for only {counted(runs, 'random run')} of this code"
         return ""
 
@@ -237,6 +247,8 @@ def grade(
             break
         nodes = searches(stage.slot)
         if stage.needs_doubt and not nodes.doubts.shortest:
+            continue
+        if stage.needs_cut and not any(isinstance(cut.bounds, NodeBounds) for cut in result.cut):
             continue
         if stage.slot > 1 and stage.slot != first_command_slot(program):
             continue
@@ -362,7 +374,9 @@ def _one_run(
     """Make a random run. A fault of a log is returned, and any other raises `Found`."""
     bounds = stage.bounds
     counterexample = None
-    if isinstance(bounds, NodeBounds):
+    if isinstance(bounds, AttemptBounds):
+        nodes.walk_attempts(bounds, random.Random(seed), budget)
+    elif isinstance(bounds, NodeBounds):
         nodes.walk(bounds, random.Random(seed), budget)
     elif isinstance(bounds, LogBounds) and bounds.takeovers:
         counterexample = live_run(

@@ -88,6 +88,7 @@ ALONE = {
         if isinstance(stage.bounds, NodeBounds)
         and not stage.bounds.is_acceptor
         and not stage.bounds.is_outbid
+        and not stage.needs_cut
     ],
 }
 FIRST = STAGES[0]
@@ -144,4 +145,5 @@ def test_the_large_searches_of_a_cluster_run_only_after_a_doubt(tmp_path: Path, 
     with loaded(tmp_path, SHARES_NUMBERS if has_doubt else {}) as program:
         result = grade(program, stages=stages)
     assert result.verdict == "passed"
-    assert [search.stage for search in result.searched] == stages[: None if has_doubt else -2]
+    expected = [stage for stage in stages if has_doubt or not stage.needs_doubt]
+    assert [search.stage for search in result.searched] == expected

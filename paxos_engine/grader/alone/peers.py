@@ -69,6 +69,10 @@ class NodeBounds:
         return rank_of(self.node) == ACCEPTOR
 
 
+class AttemptBounds(NodeBounds):
+    """The limits of walks that lead a proposer straight through `numbers` attempts."""
+
+
 class Peers:
     """The rest of a cluster around one node.
 

@@ -5,18 +5,18 @@ from __future__ import annotations
 import random
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import replace
-from functools import cache, lru_cache
+from dataclasses import dataclass, replace
+from functools import cache, lru_cache, partial
 from typing import Final, NamedTuple
 
 from paxos_engine.grader.alone.doubts import Doubts
-from paxos_engine.grader.alone.peers import NodeBounds, Peers
+from paxos_engine.grader.alone.peers import SPARE_TIMEOUTS, NodeBounds, Peers
 from paxos_engine.grader.alone.rules import History, RuleChecker
 from paxos_engine.grader.budget import MOVE_COST, TURN_COST, Budget
 from paxos_engine.grader.counterexample import FaultModel, Move
-from paxos_engine.grader.messages import CRASH, INTEGER, REQUESTS, TIMEOUT, Kind
+from paxos_engine.grader.messages import CRASH, INTEGER, REQUESTS, TIMEOUT, Kind, Number
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.steps import RANKS
+from paxos_engine.grader.steps import RANKS, acceptor_names
 
 WALK_LENGTH: Final = 24
 WALK_WEIGHTS: Final[dict[Kind, int]] = {
@@ -29,6 +29,9 @@ WALK_WEIGHTS: Final[dict[Kind, int]] = {
     "crash": 2,
 }
 """How likely each kind of move is in a random walk. `_pick_kind` weighs the timeout."""
+
+PROMISE_TRIES: Final = 10
+"""How many majorities of promises a number gets if it has a value already."""
 
 REPORT_EVERY: Final = 100
 
@@ -122,6 +125,15 @@ class NodeSearch:
                 visit = after
         return peers, [*peers.prefix, *visit.moves]
 
+    def walk_attempts(self, limits: NodeBounds, rng: random.Random, budget: Budget) -> None:
+        """Lead a proposer straight through a few attempts, with crashes and nacks between them."""
+        peers = self._peers(replace(limits, node=f"L{rng.choice(RANKS)}"))
+        advance = partial(self._advance, peers, budget=budget)
+        walk = _AttemptWalk(peers, self._start(peers, budget), advance, rng)
+        for _ in range(limits.numbers):
+            walk.begin_attempt()
+            walk.answer_attempt()
+
     def _random_bounds(self, limits: NodeBounds, rng: random.Random) -> NodeBounds:
         """Choose how high the numbers of a walk begin, and for a proposer also its cluster."""
         rules = self._rules(3)
@@ -165,6 +177,64 @@ class NodeSearch:
         if step.error or len(numbers) > peers.bounds.numbers:
             return None
         return _Visit(step.after, history, moves)
+
+
+@dataclass(slots=True)
+class _AttemptWalk:
+    """A proposer on its way through its attempts. `number` is the last that it has sent."""
+
+    peers: Peers
+    visit: _Visit
+    advance: Callable[[_Visit, Move], _Visit | None]
+    rng: random.Random
+    number: Number | None = None
+
+    def begin_attempt(self) -> None:
+        """End the attempt by a crash, nacks or a timeout, and wait for the next one."""
+        (ending,) = self.rng.choices(("crash", "nack", "timeout"), weights=(2, 3, 1))
+        # The same number may be a new attempt, but mostly it is only sent again.
+        resent = self.number if ending != "crash" and self.rng.random() < 0.7 else None
+        refused = self.rng.choice((self.number, None))  # None allows late nacks
+        self.number = None
+        if ending == "crash":
+            self._give("crash")
+        elif ending == "nack":
+            for sender in self._acceptors(self.peers.rules.majority):
+                if self.number is None:
+                    self._give("nack", sender, refused)
+        if self.number is None and self.rng.random() < 0.5:
+            self._give("request")  # some leaders of a log begin an attempt for it
+        for _ in range(SPARE_TIMEOUTS):
+            if self.number in (None, resent):
+                self._give("timeout")
+
+    def answer_attempt(self) -> None:
+        """Give a majority of promises, a command if it leads a log, and some votes."""
+        prepared, number = self.visit, self.number
+        is_reused = any(accept.number == number for accept in prepared.history.sent_of("accept"))
+        for _ in range(PROMISE_TRIES if is_reused else 1):
+            self.visit = prepared
+            for sender in self._acceptors(self.peers.rules.majority):
+                self._give("promise", sender, number)
+            self._give("request")
+        # Votes are rare, since they leave later attempts little choice of a value.
+        for sender in self._acceptors(self.rng.choice((0, 0, 0, 0, 1, 2))):
+            self._give("accepted", sender)
+
+    def _acceptors(self, count: int) -> list[str]:
+        return self.rng.sample(acceptor_names(self.peers.bounds.acceptors), count)
+
+    def _give(self, kind: Kind, sender: str = "", number: Number | None = None) -> None:
+        """Make a move that fits this description, if there is one. The first is the simplest."""
+        moves = self.peers.moves(self.visit.history)
+        moves = [move for move in moves if move.sender == sender and move.message.kind == kind]
+        moves = [move for move in moves if number in (None, move.message.number)]
+        if not moves:
+            return
+        move = moves[0] if self.rng.random() < 0.6 else self.rng.choice(moves)
+        for requested in self.peers.program.step(self.visit.state, move.input).requested_numbers:
+            self.number = requested
+        self.visit = self.advance(self.visit, move) or self.visit
 
 
 def _by_symmetry(visit: _Visit, move: Move, newcomer: str) -> tuple[_Visit, Move]:
