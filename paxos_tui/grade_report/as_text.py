@@ -38,7 +38,7 @@ def report_lines(report: GradeReport, *, with_command: bool = True) -> Iterator[
         yield from printed_lines(report.grade.error.printed.splitlines())
     else:
         yield from _rule_lines(report)
-        yield from _search_lines(report)
+        yield from _search_lines(report, with_command=with_command)
         if with_command and report.program.is_log and report.grade.verdict == "passed":
             yield from labelled("", effort_hint(report.effort))
 
@@ -59,7 +59,7 @@ def _rule_lines(report: GradeReport) -> Iterator[str]:
         yield from labelled(f"{'' if index else 'kept':9}", text)
 
 
-def _search_lines(report: GradeReport) -> Iterator[str]:
+def _search_lines(report: GradeReport, *, with_command: bool) -> Iterator[str]:
     result = report.grade
     width = max((len(search.stage.title) for search in result.searched), default=0)
     for index, (stage, size, is_complete) in enumerate(result.searched):
@@ -90,7 +90,9 @@ def _search_lines(report: GradeReport) -> Iterator[str]:
         cause = "Your nodes have more states than the budget allows for"
         if result.growing:
             cause = f"The states are endless, since {result.growing} keeps taking new values"
-        yield from labelled("", f"{cause}. That is no fault, and the random runs go further.")
+        advice = "But the search then sees less, so keep less in self and prefer sets to lists"
+        advice += ", or raise --effort" if with_command and not is_log else ""
+        yield from labelled("", f"{cause}. That is no fault. {advice}.")
     yield from labelled("", "This is no proof for larger clusters or longer runs.")
 
 

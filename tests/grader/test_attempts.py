@@ -16,6 +16,8 @@ from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.levels import FAULT_MODELS, Level
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import LOG_STAGES, STAGES, Stage, grade, stages_of
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.report import GradeReport
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 
@@ -217,3 +219,19 @@ def test_the_result_does_not_depend_on_the_hash_seed(tmp_path):
     )
     assert first == second
     assert first.startswith(b"unsafe")
+
+
+@pytest.mark.parametrize("growing", ["", "self.calls of the proposer"])
+@pytest.mark.parametrize(
+    ("slot", "with_command", "end"),
+    [(0, True, ", or raise --effort."), (0, False, "."), (1, True, ".")],
+    ids=["one value", "in a browser", "a log"],
+)
+def test_the_report_says_that_a_cut_search_sees_less(tmp_path, growing, slot, with_command, end):
+    (path := tmp_path / "mine.py").write_text(log_variant({}) if slot else variant({}))
+    with Program(path) as program:
+        result = grade(program, stages=[CUT._replace(slot=slot)])
+        result.growing = growing
+        lines = report_lines(GradeReport(program, result, None), with_command=with_command)
+        text = " ".join(lines)
+    assert f"the search then sees less, so keep less in self and prefer sets to lists{end}" in text
