@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import math
 import os
 import subprocess
 import sys
+from random import Random
 
 import pytest
 
@@ -12,8 +14,12 @@ from benchmarks.grading.log_variants import log_variant
 from benchmarks.grading.paxos_variants import variant
 from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.alone.search import NodeSearch
+from paxos_engine.grader.budget import Budget
+from paxos_engine.grader.counterexample import ALL_FAULTS
 from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.levels import FAULT_MODELS, Level
+from paxos_engine.grader.log.first_slot import FirstSlot
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import LOG_STAGES, STAGES, Stage, grade, stages_of
 from paxos_tui.grade_report.as_text import report_lines
@@ -147,6 +153,20 @@ LOG_MISTAKES = {
 def test_a_mistake_is_found_in_slot_1_of_a_log(graded, mistake):
     source = solution(LOG_MISTAKES[mistake] | STYLES["it resends twice"], is_log=True)
     assert graded(source, [CUT._replace(slot=1), LOG_STAGES[-1]]).verdict == "unsafe"
+
+
+def test_many_walks_see_two_commands_for_a_number_that_is_not_saved(tmp_path, monkeypatch):
+    """A leader needs commands for that, and more than one majority of promises."""
+    monkeypatch.setattr("paxos_engine.grader.alone.doubts.STAGINGS", 0)
+    source = solution(MISTAKES["the number is never saved"], is_log=True)
+    (path := tmp_path / "mine.py").write_text(source)
+    breaches = 0
+    with Program(path) as program:
+        for seed in range(30):
+            nodes = NodeSearch(FirstSlot(program), ALL_FAULTS)
+            nodes.walk_attempts(ATTEMPTS.bounds, Random(seed), Budget(program, math.inf))
+            breaches += Rule.ONE_VALUE in nodes.doubts.shortest
+    assert breaches >= 15
 
 
 @pytest.mark.slow
