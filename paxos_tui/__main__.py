@@ -35,8 +35,8 @@ def main() -> None:
     except Exception as error:
         from paxos_tui.console.working_folder import FOLDER_DELETED, is_in_deleted_folder
 
-        # The error of `os.getcwd` names no file.
-        if isinstance(error, FileNotFoundError) and not error.filename and is_in_deleted_folder():
+        # This is the error of `os.getcwd`, which names no file.
+        if is_in_deleted_folder() and str(error) == "[Errno 2] No such file or directory":
             print(f"paxos-tui: {FOLDER_DELETED}: cd to it again, or to another", file=sys.stderr)
             sys.exit(2)
         traceback.print_exc()

@@ -148,14 +148,17 @@ def test_a_broken_pipe_is_not_reported_as_a_violation() -> None:
 
 def program_that_raises(error: str) -> list[str]:
     """Return a command that runs the program with a defect."""
-    defect = f"def main(): raise {error}\ncli.main = main"
+    defect = f"import os\ndef main(): raise {error}\ncli.main = main"
     return [sys.executable, "-c", f"from paxos_tui import __main__, cli\n{defect}\n__main__.main()"]
 
 
 @pytest.mark.real_time
-@pytest.mark.parametrize("error", ["ZeroDivisionError", "FileNotFoundError"])
-def test_a_defect_of_the_program_is_no_broken_rule(error: str) -> None:
-    done = subprocess.run(program_that_raises(error), capture_output=True, check=False)
+@pytest.mark.parametrize(
+    ("error", "arguments"), [("ZeroDivisionError", ""), ("FileNotFoundError", "2, os.strerror(2)")]
+)
+def test_a_defect_of_the_program_is_no_broken_rule(error: str, arguments: str) -> None:
+    command = program_that_raises(f"{error}({arguments})")
+    done = subprocess.run(command, capture_output=True, check=False)
     assert done.returncode == 70
     assert error.encode() in done.stderr
 
@@ -192,7 +195,14 @@ def test_a_full_path_works_in_a_deleted_folder(tmp_path: Path) -> None:
 
 
 @pytest.mark.real_time
-@pytest.mark.parametrize("error", ["ZeroDivisionError", "FileNotFoundError(2, 'gone', '/a/file')"])
+@pytest.mark.parametrize(
+    "error",
+    [
+        "ZeroDivisionError",
+        "OSError(2, os.strerror(2), '/a/file')",
+        "OSError(2, 'No usable temporary directory')",
+    ],
+)
 def test_a_defect_keeps_its_traceback_in_a_deleted_folder(tmp_path: Path, error: str) -> None:
     done = run_in_deleted_folder(tmp_path, *program_that_raises(error))
     assert done.returncode == 70
