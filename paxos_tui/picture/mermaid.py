@@ -57,7 +57,8 @@ def diagram(
         pieces = [it for it in pieces if not isinstance(it, InFlightPart)]
         text = _escaped(_sentence(pieces))
         messages = _one_per_link(row, header)
-        kind = _escaped(pieces[0].text)
+        # The first words of a pre-vote reply say nothing without the rest of its label.
+        kind = "pre-vote reply" if row.what == "pre-vote-reply" else _escaped(pieces[0].text)
         if row.what == "arrival":
             yield from _arrivals([it for it in row.messages if it.ident not in omitted], text)
             continue

@@ -9,7 +9,8 @@ import pytest
 
 from paxos_engine import Command
 from paxos_engine.ladder.rows import FaultState, Row, RowMessage
-from paxos_engine.roles.messages import Request
+from paxos_engine.roles.messages import PreVoteReply, Request
+from paxos_engine.roles.values import ProposalNumber
 from paxos_tui.picture.mermaid import diagram, length_warning
 from tests.bundled_scenarios import played
 
@@ -35,6 +36,16 @@ def test_any_node_name_gets_a_plain_identifier(client: str) -> None:
     lines = request_diagram("X", client)
     (identifier,) = re.findall(r"participant (node_\w+) as [^:\n]+\n +part", "\n".join(lines))
     assert lines[-1].startswith(f"    {identifier}->>L1: ")
+
+
+def test_the_arrow_of_a_pre_vote_reply_names_its_message() -> None:
+    number = ProposalNumber(1, 1)
+    row = Row(1, 0.1, "pre-vote-reply", FaultState(), "A1", number=number)
+    reply = PreVoteReply(number, 200)
+    row.messages.append(RowMessage(1, 0.1, "m1", "A1", "L2", reply, fate="delivered"))
+    *_, arrow, note = diagram(played("S04").entries[0].event, [row])
+    assert arrow == "    A1->>L2: pre-vote reply"
+    assert note == "    Note over L2: last heard L1 lead, 0.2 s ago"
 
 
 def test_the_length_of_a_diagram_is_counted_as_mermaid_counts_it() -> None:
