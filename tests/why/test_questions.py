@@ -29,6 +29,7 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.scenarios import parse_scenario, perform, shipped_scenario
 from paxos_engine.why.glossary import GLOSSARY, meaning, words_in
+from paxos_engine.why.sentences import wrong_rule
 from paxos_engine.why.takeover import explain_takeover
 from tests.why.handwritten import evidence_of, text_of, trace
 
@@ -65,6 +66,9 @@ def test_a_candidate_names_the_primary_whose_heartbeats_it_missed() -> None:
     assert "it had received no heartbeat from L1 for " in text
 
 
+PRE_VOTE_RULE = "a quorum of acceptors answers its pre-vote, and none of them still hears a primary"
+
+
 @pytest.mark.parametrize(
     ("kind", "said"),
     [
@@ -84,7 +88,17 @@ def test_a_leader_that_misses_heartbeats_first_asks_the_acceptors(kind: type, sa
     )
     explained = text_of(explain_event(evidence_of(entries[: at + 1]), entries[at]))
     assert explained.startswith(said)
-    assert "L2 does not take over while an acceptor still hears a primary" in explained
+    assert f"L2 takes over only if {PRE_VOTE_RULE}" in explained
+
+
+def test_a_backup_states_the_whole_rule_for_a_takeover() -> None:
+    text = text_of(explain_node(evidence_of(until("S02", ev.FellSilent, "L1")), "L2"))
+    assert f"take over if it gets no heartbeat for a while, {PRE_VOTE_RULE}." in text
+
+
+@pytest.mark.parametrize("key", ["would take over", "one hears it"])
+def test_a_run_with_a_wrong_rule_states_it_too(key: str) -> None:
+    assert PRE_VOTE_RULE in wrong_rule.SENTENCES[key]
 
 
 def test_a_primary_that_hears_too_few_acceptors_says_so() -> None:

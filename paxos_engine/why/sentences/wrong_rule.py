@@ -62,7 +62,10 @@ SENTENCES: Final = {
     ),
     # --- a node --------------------------------------------------------------------------
     "until": "$Under_rules it steps down when it learns of a higher number.",
-    "would take over": "$Under_rules it tries to take over if it gets no heartbeat for a while.",
+    "would take over": (
+        "$Under_rules it tries to take over if it gets no heartbeat for a while, a quorum of"
+        " acceptors answers its pre-vote, and none of them still hears a primary."
+    ),
     "votes": (
         "{node} is an acceptor. It has promised {number} for all open instances. $Under_rules it"
         " refuses lower numbers[ there]."
@@ -84,8 +87,8 @@ SENTENCES: Final = {
     # --- commands, takeovers and nacks ---------------------------------------------------
     "applied once": "It was also chosen in #{again}, but had no effect[ there].",
     "one hears it": (
-        "$Under_rules {leader} does not take over while an acceptor still hears a primary: perhaps"
-        " only its own link is cut."
+        "$Under_rules {leader} takes over only if a quorum of acceptors answers its pre-vote, and"
+        " none of them still hears a primary. Otherwise, perhaps only its own links are cut."
     ),
     "has to catch up": (
         "{leader} had missed some values. $Under_rules it needs all of them before it can continue."
