@@ -111,6 +111,12 @@ def test_the_store_understands_every_accepted_command() -> None:
     assert commands > 1_000
 
 
+def test_the_store_drops_white_space_only_at_the_start_of_a_value() -> None:
+    store = KeyValueStore()
+    store.apply("set k  \t a  b ")
+    assert store.apply("get k").result == "a  b "
+
+
 def test_the_store_still_takes_stored_values_literally() -> None:
     store = KeyValueStore()
     for value in ("SET x 1", "set y 1 ", 'set "my key" 5'):
