@@ -105,7 +105,7 @@ def _level_text(report: GradeReport, send: Send) -> str:
     mark = Mark(level=Level.PROGRESS)
     if report.grade.verdict != "passed":
         # This worker can load the file only once.
-        for mark in marks(FILE, load=lambda _: report.program):
+        for mark in marks(FILE, load=lambda _: report.program, whole=report.grade):
             share = (mark.level + Level.PROGRESS - mark.ceiling) / Level.PROGRESS
             send("progress", (share, "Searching for the level"))
     more = "" if mark.is_final else " or more"

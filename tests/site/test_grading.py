@@ -6,6 +6,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
+from paxos_engine.grader.alone.peers import NodeBounds
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.stages import Grade, Stage
 from paxos_engine.grader.steps import IN_USER_CODE, LINE, CodeError, GraderError
 from paxos_tui.site import grading
 from paxos_tui.site.grading import REPORTED_CALLS, ReportedStatus
@@ -42,3 +46,19 @@ def test_a_file_without_a_report_gets_a_sentence(tmp_path, monkeypatch, error, s
     assert sent["verdict"]["text"].startswith(start)
     assert sent["verdict"]["text"].isprintable()
     assert sent["verdict"].get("line") == line
+
+
+def test_the_level_rests_on_the_search_that_gave_the_verdict(tmp_path, monkeypatch):
+    """A second search finds its steps memoised, so it could end differently."""
+    monkeypatch.chdir(tmp_path)
+    stages = [Stage(2, NodeBounds("L2", 1, rivals=1))]
+    monkeypatch.setattr("paxos_engine.grader.stages.STAGES", stages)
+    monkeypatch.setattr("paxos_tui.marking.level_search.grade", lambda *_, **__: Grade())
+    grading.FILE.write_text(source := variant(USUAL_BUGS["a repeated promise counts twice"]))
+    sent = {}
+    with Program(grading.FILE) as program, monkeypatch.context() as patch:
+        patch.setattr(program, "close", lambda: None)  # as in the page, which has no child
+        patch.setattr(grading, "Program", lambda *_, **__: program)
+        grading.grade(source, sent.__setitem__, with_level=True)
+    assert "NOT SAFE" in sent["verdict"]["text"]
+    assert "3 of 6" in sent["verdict"]["text"]
