@@ -88,10 +88,11 @@ def _search_lines(report: GradeReport, *, with_command: bool) -> Iterator[str]:
         )
     if result.cut:
         cause = "Your nodes have more states than the budget allows for"
+        advice = "But the search then sees less"
         if result.growing:
             cause = f"The states are endless, since {result.growing} keeps taking new values"
-        advice = "But the search then sees less, so keep less in self and prefer sets to lists"
-        advice += ", or raise --effort" if with_command and not is_log else ""
+            advice += ", so keep less in self and prefer sets to lists"
+            advice += ", or raise --effort" if with_command and not is_log else ""
         yield from labelled("", f"{cause}. That is no fault. {advice}.")
     yield from labelled("", "This is no proof for larger clusters or longer runs.")
 
