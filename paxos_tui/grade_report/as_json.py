@@ -27,7 +27,7 @@ def report_data(report: GradeReport) -> dict[str, Any]:
         "effort": report.effort,
         "searched": [_search_data(search) for search in report.grade.searched],
         "cut": [stage.title for stage in report.grade.cut],
-        "left_out": None,  # scripts for earlier versions read it
+        "left_out": report.left_out or None,
         "rules_kept": report.rules_kept,
         "doubts": [
             {

@@ -86,7 +86,9 @@ def _search_lines(report: GradeReport, *, with_command: bool) -> Iterator[str]:
             "The runs of the log add more slots, up to 3 leaders, and clients that retry. Many"
             " end on a perfect network, where a leader has to apply every command.",
         )
-    if result.cut:
+    if report.left_out:
+        yield from labelled("", report.left_out)
+    if any(stage.bounds not in result.without_numbers for stage in result.cut):
         cause = "Your nodes have more states than the budget allows for"
         advice = "But the search then sees less"
         if result.growing:

@@ -78,6 +78,15 @@ class GradeReport:
         return [self._rule_text(rule) for rule in self.grade.rules_kept]
 
     @property
+    def left_out(self) -> str:
+        """Why searches of a node were left out, or empty."""
+        reason = (
+            "A search of a node was left out, since it had no proposal number: the code sent no"
+            " prepare in its first timeouts. So that node's rules are not listed as kept."
+        )
+        return reason if self.grade.without_numbers else ""
+
+    @property
     def opens_in_lab(self) -> bool:
         """Whether the lab can show a counterexample. It plays only the first exercise."""
         return self.narration is not None and not self.program.is_log

@@ -88,7 +88,8 @@ ALONE = {
         if isinstance(stage.bounds, NodeBounds)
         and not stage.bounds.is_acceptor
         and not stage.bounds.is_outbid
-        and not stage.needs_cut
+        and not stage.bounds.only_promises
+        and not stage.is_extra
     ],
 }
 FIRST = STAGES[0]

@@ -195,7 +195,9 @@ def test_a_growing_counter_is_named_and_random_runs_take_the_place_of_the_search
         result = grade(program, stages=stages)
     assert (result.verdict, result.growing) == ("passed", "self.seen of the proposer")
     assert [search.stage for search in result.searched if search.is_complete] == [
-        stage for stage in stages if stage.runs and not stage.needs_doubt
+        stage
+        for stage in stages
+        if (stage.runs and not stage.needs_doubt) or "3 reports" in stage.title  # which is small
     ]
 
 

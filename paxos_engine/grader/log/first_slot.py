@@ -73,7 +73,9 @@ class FirstSlot(Program):
 def first_command_slot(log: Program) -> int:
     """Return the slot in which a new leader proposes a command before any vote, or else 1."""
     run = Run(log, acceptors=3, proposers=2)
-    prepares = run.play([Move("L2", "", TIMEOUT)])
+    prepares: list[Move] = []
+    for prompt in (TIMEOUT, _own_request(2), TIMEOUT):
+        prepares = prepares or run.play([Move("L2", "", prompt)])
     promises = run.play(prepares)
     run.play([*promises, Move("L2", "", _own_request(2))])
     accepts = [move.message for move in run.network if move.message.kind == "accept"]

@@ -85,10 +85,10 @@ def first_slot_guess(
 
 def _stays_in_first_slot(counterexample: Counterexample, run: Run) -> bool:
     """Return whether a fault could also happen in Paxos for one value."""
-    if run.slots not in ([], [1]) or counterexample.fault in (
-        Fault.APPLIED_NO_OP,
-        Fault.APPLIED_TWICE,
-    ):
+    slots = set(run.slots)
+    if counterexample.fault is Fault.TWO_COMMANDS:  # an accept that is lost has no part in that
+        slots = {move.message.slot for move in run.moves if move.message.kind == "accept"}
+    if slots - {1} or counterexample.fault in (Fault.APPLIED_NO_OP, Fault.APPLIED_TWICE):
         return False
     if counterexample.fault is not Fault.STUCK:
         return True
