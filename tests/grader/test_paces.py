@@ -12,16 +12,17 @@ from random import Random
 import pytest
 
 from benchmarks.grading.log_variants import BARRIER, log_variant
-from benchmarks.grading.paxos_variants import variant
-from paxos_engine.grader.alone.peers import NodeBounds
+from benchmarks.grading.paxos_variants import ACCEPT_CHECK, variant
+from paxos_engine.grader.alone.peers import NodeBounds, Peers
 from paxos_engine.grader.alone.rules import Rule, RuleChecker
 from paxos_engine.grader.alone.search import NodeSearch
 from paxos_engine.grader.alone.staging import Staging
 from paxos_engine.grader.budget import Budget
-from paxos_engine.grader.counterexample import ALL_FAULTS
+from paxos_engine.grader.counterexample import ALL_FAULTS, Move, play_alone
 from paxos_engine.grader.levels import FAULT_MODELS, Level
 from paxos_engine.grader.log.first_slot import FirstSlot, first_command_slot
 from paxos_engine.grader.log.network import MAX_REQUESTS
+from paxos_engine.grader.messages import Message, Number
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.serial_runs import SerialRun
@@ -131,6 +132,20 @@ def test_a_command_from_before_a_search_gives_no_false_doubt(load):
         assert grade(program, stages=stages_with("3 reports", is_log=True)).doubts == {}
 
 
+def test_such_a_command_counts_as_requested_when_a_breach_is_replayed(load):
+    (stage,) = stages_with("3 reports", is_log=True)
+    with load(paced("prepares at the timeout after a request", is_log=True)) as program:
+        nodes = NodeSearch(view := FirstSlot(program), ALL_FAULTS)
+        peers = Peers(view, RuleChecker(view, 5), stage.bounds, ALL_FAULTS)
+        promise = Message("promise", Number(2, 2))
+        moves = [Move("L2", "", Message("timeout"))]
+        moves += [Move("L2", acceptor, promise) for acceptor in ("A1", "A2", "A3")]
+        last = play_alone(view, 5, [*peers.prefix, *moves])[-1]
+        assert last.step.messages == [Message("accept", Number(2, 2), value="Y")]
+        nodes.doubts.add_breach(peers, moves, Rule.REQUESTED_VALUE, Budget(program, math.inf))
+    assert nodes.doubts.shortest == {}
+
+
 @pytest.mark.parametrize("pace", FOR_A_REQUEST)
 def test_a_lost_accept_for_its_waiting_command_does_not_hide_the_cause(load, pace):
     with load(log_variant(LOG_PACES[pace] | {"self.node.save(self.round)": "pass"})) as program:
@@ -208,13 +223,24 @@ def test_the_staging_gets_a_waiting_proposer_to_propose(load, is_log, pace):
     assert result.verdict == "unsafe"
 
 
-def test_a_proposer_that_does_not_wait_gets_no_more_timeouts(load, monkeypatch):
+NEVER_PROMISED = {
+    "self.node.promise(number, self.voted, self.vote)": "pass",
+    "saved or 0": "saved or 0; self.rests = True",
+    TIMEOUT: f"""{TIMEOUT}
+        self.rests = not self.rests
+        if self.rests:
+            return""",
+}
+
+
+@pytest.mark.parametrize("edits", [{}, NEVER_PROMISED], ids=["it does not wait", "no majority"])
+def test_other_proposers_get_no_more_timeouts(load, monkeypatch, edits):
     def staged(seed):
         rng = Random(seed)
         peers, moves = nodes.walk(NodeBounds("L2", 4, rivals=4), rng, Budget(program, math.inf))
         return Staging(peers, moves, rng).play().moves
 
-    with load(paced("at once")) as program:
+    with load(variant(edits)) as program:
         nodes = NodeSearch(program, ALL_FAULTS)
         runs = [staged(seed) for seed in range(20)]
         monkeypatch.setattr("paxos_engine.grader.alone.staging.MAX_WAITS", 0)
@@ -273,6 +299,19 @@ def test_it_ends_with_a_majority_even_if_the_proposer_waits_for_all(load):
 
 
 # --- whole attempts in a cluster ---------------------------------------------------------
+
+
+def test_they_show_the_harm_that_the_steps_of_a_doubt_rule_out(load):
+    edits = VALUE_MISTAKES["a promise reports its own number"] | {
+        ACCEPT_CHECK: ACCEPT_CHECK.replace("<", "!="),
+        "report: report[0]": "report: (bool(report[1]), report[0])",
+    }
+    (again,) = stages_with("the broken rules")
+    staged = [*stages_with("an acceptor: 4"), again._replace(runs=100)]
+    with load(variant(edits)) as program:
+        before = grade(program, stages=staged)
+        after = grade(program, stages=[*staged, *stages_with("safety: 5 attempts")])
+    assert (before.verdict, bool(before.doubts), after.verdict) == ("passed", True, "unsafe")
 
 
 def test_whole_attempts_in_a_cluster_get_late_nacks(load):
