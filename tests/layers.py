@@ -12,7 +12,7 @@ TUI = ROOT / "paxos_tui"
 
 DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
 
-SHARED = {"caller", "exports", "file_sync", "progress", "system_files"}
+SHARED = {"caller", "exports", "file_sync", "private_files", "progress", "system_files"}
 """What any part of the engine may import."""
 
 MAY_IMPORT = {
@@ -20,6 +20,7 @@ MAY_IMPORT = {
     "progress": set(),
     "exports": set(),
     "file_sync": set(),
+    "private_files": set(),
     "system_files": set(),
     "extras": set(),
     "raw_output": set(),
