@@ -42,6 +42,7 @@ if TYPE_CHECKING:
     from paxos_engine.runtime.cluster import Cluster
     from paxos_engine.runtime.config import ClusterConfig, ConfigError
     from paxos_engine.runtime.failures import ClusterFailed, NotSent, OutcomeUnknown
+    from paxos_engine.runtime.long_results import ResultTooLong
     from paxos_engine.runtime.process import relax_collector
     from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
     from paxos_engine.storage.disk import StorageError
@@ -104,6 +105,7 @@ else:
             "runtime.cluster": ["Cluster"],
             "runtime.config": ["ClusterConfig", "ConfigError"],
             "runtime.failures": ["ClusterFailed", "NotSent", "OutcomeUnknown"],
+            "runtime.long_results": ["ResultTooLong"],
             "runtime.process": ["relax_collector"],
             "runtime.subscription": ["ChosenCommand", "StateReached", "Subscription"],
             "storage.disk": ["StorageError"],
@@ -184,6 +186,7 @@ __all__ = [
     "RecorderError",
     "Recording",
     "Reply",
+    "ResultTooLong",
     "Rules",
     "Rung",
     "SafetyChecker",

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from benchmarks.measuring.driver import Collector, OnReply, Submit, Window, closed_loop
-from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown, Reply, relax_collector
+from paxos_engine import Cluster, ClusterConfig, Reply, relax_collector
 
 if TYPE_CHECKING:
     from paxos_engine.distributed.client.connection import Connection
@@ -62,7 +62,7 @@ def submitter(cluster: Cluster | Connection, value: str) -> Submit:
     """Return a function that submits `value` to `cluster`."""
 
     def submit(done: OnReply) -> None:
-        def on_reply(outcome: Reply | OutcomeUnknown) -> None:
+        def on_reply(outcome: Reply | Exception) -> None:
             done(None if isinstance(outcome, Reply) else outcome)
 
         cluster.submit_then(value, on_reply)

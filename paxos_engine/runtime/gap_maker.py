@@ -23,6 +23,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.clients.flow import MIN_WINDOW
 from paxos_engine.roles.values import MAX_COMMAND_BYTES, commands_of
 from paxos_engine.runtime.cluster import Cluster
+from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.trace.level import TraceLevel
 
 GAP_VALUE: Final = "X"
@@ -118,7 +119,7 @@ class _Attempt:
                 self._finished = True
                 self._heal()
             self._recover_primary()
-        if error := answer.exception():  # the user gave up, or the cluster stopped
+        if isinstance(error := answer.exception(), OutcomeUnknown):  # given up, or stopped
             raise GapError(f"gave up on the gap: {error}")
         return self._filled
 

@@ -20,6 +20,7 @@ from paxos_engine.roles.events import Answered, Waiting
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import NotSent, OutcomeUnknown, not_sent
 from paxos_engine.runtime.interrupts import call_interruptibly
+from paxos_engine.runtime.long_results import ResultTooLong, whole_or_error
 from paxos_engine.runtime.node import MAX_PER_TURN
 from paxos_engine.runtime.waits import ReplyFuture
 
@@ -32,8 +33,10 @@ PROGRAM_EXITS: Final = "the program exits"
 _log = logging.getLogger(__name__)
 
 
-OutcomeCallback: TypeAlias = Callable[[Reply | OutcomeUnknown], None]
-"""Called once per command, with its reply or with `OutcomeUnknown`."""
+ReplyOrError: TypeAlias = Reply | OutcomeUnknown | ResultTooLong
+
+OutcomeCallback: TypeAlias = Callable[[ReplyOrError], None]
+"""Called once per command, with its outcome."""
 
 
 class FutureCallback:
@@ -55,7 +58,7 @@ class FutureCallback:
             self._started = self.future.set_running_or_notify_cancel()
         return self._started
 
-    def __call__(self, outcome: Reply | OutcomeUnknown) -> None:
+    def __call__(self, outcome: ReplyOrError) -> None:
         """Complete the future, unless it was cancelled."""
         if not self.start():
             return
@@ -212,9 +215,8 @@ class Submissions:
         if callback is None:
             return
         if event.outcome == "chosen":
-            deliver_outcome(
-                callback, Reply(event.client, event.sequence, event.instance, event.result)
-            )
+            reply = Reply(event.client, event.sequence, event.instance, event.result)
+            deliver_outcome(callback, whole_or_error(reply))
         else:
             deliver_outcome(callback, OutcomeUnknown(f"outcome unknown: {event.result}"))
 
@@ -248,7 +250,7 @@ class Submissions:
         return waiting
 
 
-def deliver_outcome(callback: OutcomeCallback, outcome: Reply | OutcomeUnknown) -> None:
+def deliver_outcome(callback: OutcomeCallback, outcome: ReplyOrError) -> None:
     """Call `callback`, and log its exceptions so that they cannot break the shared client."""
     try:
         callback(outcome)

@@ -88,5 +88,5 @@ def test_the_reference_has_every_export_once() -> None:
 
 
 def test_the_guide_has_the_limits_of_a_state_machine() -> None:
-    assert f"more than {MAX_RESULT_BYTES:,} bytes is clipped" in TEXT
+    assert f"more than {MAX_RESULT_BYTES:,} bytes raises `ResultTooLong`" in TEXT
     assert f"after {paxos_engine.ClusterConfig().snapshot_every:,} instances" in TEXT

@@ -17,7 +17,7 @@ GROUPS: Final = {
     "Connecting to processes": "connect Connection",
     "Replies and subscriptions": "Reply Subscription ChosenCommand StateReached",
     "State machines": "StateMachine Outcome",
-    "Commands without an answer": "OutcomeUnknown NotSent ClusterFailed",
+    "Commands without an answer": "OutcomeUnknown NotSent ClusterFailed ResultTooLong",
     "Recordings": "read_trace Recording EntryReader write_trace Entry judge_trace read_past Past",
     "The lab": "Lab break_it",
 }

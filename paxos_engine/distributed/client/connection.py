@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from paxos_engine.caller import check_callback, user_path, warn_caller
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import OutcomeUnknown
+from paxos_engine.runtime.long_results import ResultTooLong
 from paxos_engine.runtime.submissions import BLOCK_ENDS, FutureCallback, is_normal_exit
 from paxos_engine.runtime.subscription import (
     ENDED,
@@ -129,7 +130,7 @@ class Connection:
         return callback.future
 
     def submit_then(
-        self, value: str | bytes, told: Callable[[Reply | OutcomeUnknown], None]
+        self, value: str | bytes, told: Callable[[Reply | OutcomeUnknown | ResultTooLong], None]
     ) -> None:
         """Submit a value as `submit` does, and call `told` once, with its outcome."""
         check_callback("told", told)

@@ -40,8 +40,7 @@ class StateMachine(Protocol):
         """Apply one command and return its result.
 
         It must not raise: answer a bad command with a result such as "error: not a number". A
-        result of more than 60,000 bytes is cut to fit a datagram, and ends in "... (clipped)". The
-        command still has its full effect.
+        result of more than 60,000 bytes fits no datagram, so its submitter gets `ResultTooLong`.
         """
 
     def snapshot(self) -> bytes:

@@ -23,7 +23,7 @@ import click
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
-from paxos_engine import Cluster, Reply, why_waiting
+from paxos_engine import Cluster, OutcomeUnknown, Reply, why_waiting
 from paxos_engine.runner import THREADS, Runner
 from paxos_engine.trace.value_text import text_of
 from paxos_tui.commands.shared.files import STANDARD_OUTPUT
@@ -306,7 +306,7 @@ class _CommandTracker:
         def note(done: Future[Reply]) -> None:
             with self._lock:
                 value = self._in_flight.pop(done)
-                if done.exception() is None:
+                if not isinstance(done.exception(), OutcomeUnknown):
                     self.answered += 1
                     self._sample_latency(self._runner.clock() - since)
                 else:

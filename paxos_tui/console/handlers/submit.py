@@ -12,6 +12,7 @@ from functools import partial
 from paxos_engine import Cluster, ClusterFailed, NotSent, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.clients.typed import is_store_command, parse_value, stores_comment
 from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.runtime.long_results import ResultTooLong
 from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.cluster import ClusterHandler
 from paxos_tui.console.handlers.seek import SeekHandler
@@ -167,6 +168,8 @@ class SubmitHandler(ClusterHandler):
             except ClusterFailed as error:
                 reason = visible(str(error), full=True)
                 self.dialogs.warn(f"{visible(value, 30)}: no answer, because {reason}.")
+            except ResultTooLong as error:
+                self.dialogs.warn(f"{visible(value, 30)}: {error}.")
             except OutcomeUnknown as error:
                 unknown = "the outcome is unknown. It may or may not be chosen."
                 if isinstance(error, NotSent):

@@ -1,0 +1,55 @@
+"""A result that fits no datagram is an error which says that the command has taken effect."""
+
+import pickle
+
+import pytest
+
+from paxos_engine import OutcomeUnknown, Reply, ResultTooLong, connect
+from paxos_engine.roles.history.log import MAX_RESULT_BYTES, clipped
+from paxos_engine.runtime.long_results import whole_or_error
+from tests.distributed.harness import LocalCluster
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster
+
+
+def outcome_of(result):
+    return whole_or_error(Reply("C1", 1, 2, clipped(result)))
+
+
+@pytest.mark.parametrize("letters", ["x", "é", "€", "🙂", "file\udcff"])
+@pytest.mark.parametrize("shift", range(4))
+def test_a_result_that_was_cut_is_an_error(letters, shift):
+    assert isinstance(outcome_of("x" * shift + letters * (MAX_RESULT_BYTES + 1)), ResultTooLong)
+
+
+@pytest.mark.parametrize("size", [13, 1000, MAX_RESULT_BYTES])
+@pytest.mark.parametrize("end", ["x", "... (clipped)"])
+def test_a_result_that_fits_is_whole(size, end):
+    result = end.rjust(size)
+    assert outcome_of(result).result == result
+
+
+def check_long_result(client):
+    client.submit("set k " + "a" * 40_000).result(WAIT_TIMEOUT)
+    command = f"cas k {'b' * 40_000} c"  # its error quotes both
+    told = []
+    client.submit_then(command, told.append)
+    error = client.submit(command).exception(WAIT_TIMEOUT)
+    assert type(error) is type(told[0]) is ResultTooLong
+    assert not isinstance(error, OutcomeUnknown)
+    assert f"has taken effect in #{error.reply.instance}" in str(error)
+    assert pickle.loads(pickle.dumps(error)).reply == error.reply
+
+
+def test_a_cluster_raises_the_error():
+    with new_cluster() as cluster:
+        check_long_result(cluster)
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+def test_a_connection_raises_the_error(tmp_path):
+    with (
+        LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1, on_thread=True),
+        connect(tmp_path / "c", WAIT_TIMEOUT) as connection,
+    ):
+        check_long_result(connection)
