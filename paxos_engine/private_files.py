@@ -11,6 +11,9 @@ from typing import Final
 FILE_MODE: Final = 0o600
 FOLDER_MODE: Final = 0o700
 
+SHARED_FILE_MODE: Final = 0o644
+"""For a file that holds no values, and that other users may need."""
+
 _GROUP_AND_OTHERS: Final = stat.S_IRWXG | stat.S_IRWXO
 
 

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.distributed.address import Address, parse_listen_host
+from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import SystemDevice, write_atomically
 from paxos_engine.tomlfile import read_text_file
@@ -48,7 +49,7 @@ def write_listen_host(directory: Path, name: str, address: Address, host: str) -
     try:
         if host:
             path.parent.mkdir(exist_ok=True)
-            write_atomically(path, f"{address} {host}\n".encode(), SystemDevice())
+            write_atomically(path, f"{address} {host}\n".encode(), SystemDevice(), SHARED_FILE_MODE)
         else:
             path.unlink()
     except OSError as error:

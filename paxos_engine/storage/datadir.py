@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
+from paxos_engine.private_files import FOLDER_MODE
 from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import majority
@@ -50,6 +51,7 @@ from paxos_engine.storage.saved_memory import (
     renaming_command,
     renaming_text,
 )
+from paxos_engine.storage.tightening import tighten_own_files
 from paxos_engine.storage.wal import (
     SEAL,
     DurableDisk,
@@ -159,7 +161,7 @@ class DataDir:
                     f"{path} holds a cluster of processes: use paxos-tui up and attach for it, or"
                     " give another --data-dir"
                 )
-            make_directory(path, self._device)
+            make_directory(path, self._device, FOLDER_MODE)
             self._lock = lock_directory(path, "the cluster")
             manifest = self._read_manifest()
             self._high_water = HighWaterMarks(path, self._nodes)
@@ -246,7 +248,7 @@ class DataDir:
         old = self.disks[node]
         old.close()
         with self._giving_disk(node):
-            make_directory(directory, self._device)
+            make_directory(directory, self._device, FOLDER_MODE)
             set_logs_aside(directory, disk_of(self._numbers, node), self._device)
             self._high_water.reset(node)
         self.disks[node] = self._disk(node, blank_at=old.mark)
@@ -297,7 +299,7 @@ class DataDir:
         self._write_manifest("creating")
         for node in self._visit(self._nodes):
             directory = self.path / node
-            make_directory(directory, self._device)
+            make_directory(directory, self._device, FOLDER_MODE)
             for leftover in [*log_files(directory), *temp_files(directory)]:
                 self._device.unlink(leftover)
             self.disks[node] = self._disk(node, create=True)
@@ -389,7 +391,11 @@ class DataDir:
     def _open(self, allow_empty: bool) -> None:
         problems = {}
         lost = set()
+        # Earlier versions left copies of the logs in these folders.
+        copies = [*self.path.glob("before-restore-*"), *self.path.glob("before-restore-*/*")]
+        tighten_own_files(self.path, *copies)
         for node in self._visit(self._nodes):
+            tighten_own_files(self.path / node)
             try:
                 self.disks[node] = self._open_existing(node, allow_empty)
             except InUse:
@@ -456,7 +462,7 @@ class DataDir:
     def _open_existing(self, node: str, allow_empty: bool) -> DurableDisk:
         directory = self.path / node
         if allow_empty and not (directory.is_dir() and log_files(directory)):
-            make_directory(directory, self._device)
+            make_directory(directory, self._device, FOLDER_MODE)
             disk = self._disk(node, blank_at=0)
             with _closing_on_error(disk):
                 disk.renew(empty_disk_records(node, disk_of(self._numbers, node)))

@@ -15,6 +15,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
 
+from paxos_engine.private_files import FILE_MODE
 from paxos_engine.storage.disk import InUse, MissingLog, StorageError
 
 UNSUPPORTED: Final = frozenset({errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL})
@@ -42,7 +43,7 @@ class Device(Protocol):
     def unlink(self, path: Path) -> None:
         """Remove a file."""
 
-    def mkdir(self, path: Path) -> None:
+    def mkdir(self, path: Path, mode: int) -> None:
         """Make a directory."""
 
     def sync_directory(self, path: Path) -> None:
@@ -91,9 +92,9 @@ class SystemDevice:
         """Remove a file."""
         path.unlink()
 
-    def mkdir(self, path: Path) -> None:
+    def mkdir(self, path: Path, mode: int) -> None:
         """Make a directory."""
-        path.mkdir()
+        path.mkdir(mode)
 
     def sync_directory(self, path: Path) -> None:
         """Fsync a directory; otherwise a crash can lose a newly created or renamed file."""
@@ -110,15 +111,15 @@ class SystemDevice:
             os.close(descriptor)
 
     def _open(self, path: Path, flags: int) -> int:
-        return os.open(path, flags | os.O_CLOEXEC, 0o644)
+        return os.open(path, flags | os.O_CLOEXEC, FILE_MODE)
 
 
-def make_directory(path: Path, device: Device) -> None:
-    """Create a directory and its missing parents, with an fsync for each new entry."""
+def make_directory(path: Path, device: Device, mode: int = 0o777) -> None:
+    """Create a directory with `mode`, and its missing parents, and fsync each new entry."""
     if path.is_dir():
         return
     make_directory(path.parent, device)
-    device.mkdir(path)
+    device.mkdir(path, mode)
     device.sync_directory(path.parent)
 
 
@@ -133,7 +134,7 @@ def sync_tree(path: Path, device: Device) -> None:
             device.sync(file.fileno())
 
 
-def write_atomically(path: Path, data: bytes, device: Device, mode: int = 0o644) -> None:
+def write_atomically(path: Path, data: bytes, device: Device, mode: int = FILE_MODE) -> None:
     """Replace a file durably, through a temporary file whose name ends in `.new`."""
     temp = path.with_name(f"{path.name}.new")
     descriptor = os.open(temp, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, mode)
@@ -154,7 +155,7 @@ def lock_directory(directory: Path, node: str) -> int:
         StorageError: the directory is missing or cannot be used.
     """
     try:
-        descriptor = os.open(directory / "lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
+        descriptor = os.open(directory / "lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, FILE_MODE)
     except FileNotFoundError as error:
         raise MissingLog(
             f"{directory} is missing, and {node} is known in this cluster: it may have voted"

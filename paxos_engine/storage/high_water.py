@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Final
 from zlib import crc32
 
+from paxos_engine.private_files import FILE_MODE
 from paxos_engine.storage.anchored_path import AnchoredPath
 
 NAME: Final = "reached"
@@ -54,7 +55,7 @@ class HighWaterMarks:
         self._slots = {name: index for index, name in enumerate(nodes)}
         flags = os.O_RDWR | os.O_CREAT | os.O_CLOEXEC
         self._anchor = AnchoredPath(directory / NAME)
-        self._file = os.open(self._anchor.path, flags, 0o644)
+        self._file = os.open(self._anchor.path, flags, FILE_MODE)
         self._synced = dict.fromkeys(nodes, 0)
 
     def get(self, node: str) -> int | None:

@@ -92,9 +92,9 @@ class CrashingDevice(SystemDevice):
         super().unlink(path)
         self._unsynced.append((path.parent, lambda: _restore(path, before)))
 
-    def mkdir(self, path: Path) -> None:
+    def mkdir(self, path: Path, mode: int) -> None:
         self._count()
-        super().mkdir(path)
+        super().mkdir(path, mode)
         self._unsynced.append((path.parent, lambda: shutil.rmtree(path, ignore_errors=True)))
 
     def sync_directory(self, path: Path) -> None:

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import contextlib
 import logging
-import os
 import re
 import struct
 import time
@@ -24,6 +23,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent, decode_events, encode_events
+from paxos_engine.private_files import FOLDER_MODE, open_private, tighten
 from paxos_engine.roles.events import Crashed, Event, Sent, Skipped
 from paxos_engine.roles.messages import SnapshotChunk
 from paxos_engine.storage.anchored_path import AnchoredPath
@@ -154,12 +154,14 @@ class EventWriter:
     def _rotate(self) -> BinaryIO:
         """Make room for a new segment, and open it."""
         self._close_file()
-        self._directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+        self._directory.mkdir(mode=FOLDER_MODE, parents=True, exist_ok=True)
         paths = deque(_path(self._directory, segment) for segment in _segments(self._directory))
         size = sum(path.stat().st_size for path in paths) + self._max_bytes // SEGMENTS
         while paths and (size > self._max_bytes or len(paths) >= MAX_FILES):
             size -= paths[0].stat().st_size
             paths.popleft().unlink()
+        for path in paths:
+            tighten(path)
         segment = (self._incarnation, self._next_segment)
         self._next_segment += 1
         self._file = _create(_path(self._directory, segment))
@@ -321,7 +323,7 @@ def _encode_block(before: int, events: Sequence[TimedEvent]) -> bytes:
 
 def _create(path: Path) -> BinaryIO:
     """Create a file that only its owner can read, because events contain the users' values."""
-    return os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb", buffering=0)
+    return open(path, "xb", buffering=0, opener=open_private)
 
 
 def _path(directory: Path, segment: _Segment) -> Path:

@@ -15,6 +15,7 @@ from paxos_engine.distributed.keys import KEY_FILE, ClusterKey
 from paxos_engine.distributed.node_store import storage_errors
 from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, Options, check_count
+from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.roles.assembly.parameters import node_names
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
@@ -105,7 +106,9 @@ def write_cluster(spec: ClusterSpec) -> None:
         refuse_existing(directory)
         make_directory(directory, device)
         write_key(directory)
-        write_atomically(directory / CLUSTER_FILE, spec.to_toml().encode(), device)
+        write_atomically(
+            directory / CLUSTER_FILE, spec.to_toml().encode(), device, SHARED_FILE_MODE
+        )
 
 
 def refuse_existing(directory: Path) -> None:
@@ -119,4 +122,4 @@ def write_key(directory: Path) -> None:
     """Write a new key, unless there is one."""
     if not (directory / KEY_FILE).exists():
         secret = ClusterKey.generate().secret
-        write_atomically(directory / KEY_FILE, secret + b"\n", SystemDevice(), mode=0o600)
+        write_atomically(directory / KEY_FILE, secret + b"\n", SystemDevice())

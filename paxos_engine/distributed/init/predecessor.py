@@ -20,6 +20,7 @@ from paxos_engine.distributed.node_store import NodeState, NodeStore, storage_er
 from paxos_engine.distributed.remains import Remains, read_remains
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, load_spec, read_small_file
 from paxos_engine.distributed.status import StatusPoller
+from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.roles.effects import Record
 from paxos_engine.roles.new_disks.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import Quorums
@@ -36,6 +37,7 @@ from paxos_engine.storage.device import (
 from paxos_engine.storage.disk import DamagedLog, InUse, StorageError
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE, read_machine
 from paxos_engine.storage.manifest import RETIRED_NAME, Manifest, read_manifest, write_manifest
+from paxos_engine.storage.tightening import tighten_own_files
 
 PROBE_SECONDS: Final = 2.0
 """How long to listen for old nodes that still run on other machines."""
@@ -109,7 +111,10 @@ class Predecessor(ABC):
     def retire(self, successor: ClusterSpec) -> None:
         """Make sure that no node starts from this directory again; idempotent."""
         line = f"its successor is {successor.id} in {successor.directory.absolute()}\n"
-        write_atomically(self.marker, line.encode(errors="replace"), SystemDevice())
+        write_atomically(
+            self.marker, line.encode(errors="replace"), SystemDevice(), SHARED_FILE_MODE
+        )
+        tighten_own_files(*map(self._data_dir, self.nodes))  # no start will do that now
 
     @property
     @abstractmethod

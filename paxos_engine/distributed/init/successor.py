@@ -40,6 +40,7 @@ from paxos_engine.distributed.spec import (
     parse_spec,
     read_small_file,
 )
+from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.roles.history.machine import StateMachineError
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
@@ -295,7 +296,9 @@ def write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path] =
     """Write the whole cluster, with its file under a name from which no node starts."""
     device = SystemDevice()
     make_directory(spec.directory, device)
-    write_atomically(spec.directory / PENDING_FILE, spec.to_toml().encode(), device)
+    write_atomically(
+        spec.directory / PENDING_FILE, spec.to_toml().encode(), device, SHARED_FILE_MODE
+    )
     for path in modules:
         copy = spec.directory / f"{path.name}.new"
         if path.is_dir():
