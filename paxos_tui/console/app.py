@@ -31,7 +31,7 @@ from paxos_tui.console.actions import (
     resolve,
 )
 from paxos_tui.console.alt_keys import AltKeyFilter
-from paxos_tui.console.crash_report import report_crash
+from paxos_tui.console.crash_report import report_crash, save_unsaved_moves
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import (
     MAX_INDEX_LAG,
@@ -160,7 +160,7 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         self._alt_keys = AltKeyFilter()
         self.dialogs: Dialogs = Dialogs(self, self.main.redraw, self._paint_hold, runner.clock)
         self.shutdown = Shutdown(
-            self, self.stop_cluster, lambda: self.main.ready, self._report_crash
+            self, self.stop_cluster, lambda: self.main.ready, self._report_crash, self._save_moves
         )
         self.handlers = self.HANDLERS(
             Ui(self.viewer, self.main, self.dialogs), cluster, self.theme_names, settings
@@ -262,6 +262,9 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
 
     def _report_crash(self, error: Exception) -> str:
         return report_crash(error, self.viewer.labs)
+
+    def _save_moves(self) -> str:
+        return save_unsaved_moves(self.viewer.labs)
 
     def _exit_message(self) -> str:
         if self.cluster is None:

@@ -1,4 +1,4 @@
-"""The last resort when the console fails: log the traceback, and save the labs' unsaved moves."""
+"""The last resort after a bug or a signal: log the traceback, and save the labs' unsaved moves."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from paxos_tui.timeline.lab import LabTimeline
 
 LOG_NAME: Final = "error.log"
 
-BUSY_SECONDS: Final = 10.0
+BUSY_SECONDS: Final = 2.0
 """How long to wait for a move that is still running."""
 
 
@@ -29,7 +29,7 @@ def report_crash(error: BaseException, labs: Mapping[LabTimeline, set[SavedMoves
     """
     log = "".join(traceback.format_exception(error))
     summary = f"paxos-tui: the console failed ({type(error).__name__})."
-    for folder in _new_folders():
+    for folder in _new_folders("crash"):
         try:
             path = folder / LOG_NAME
             _append(path, log)  # first, in case saving never ends
@@ -48,9 +48,31 @@ def report_crash(error: BaseException, labs: Mapping[LabTimeline, set[SavedMoves
     return "\n".join(map(_printable, [*lines, f"{summary} No error log can be written."]))
 
 
-def _new_folders() -> Iterator[Path]:
+def save_unsaved_moves(labs: Mapping[LabTimeline, set[SavedMoves]]) -> str:
+    """Write the unsaved branches, if any, to a new folder; return what to tell the user, or ""."""
+    labs = {
+        lab: saved
+        for lab, saved in list(labs.items())
+        if lab.is_busy or _unsaved_branches(lab, saved)  # a busy one may fail to be read
+    }
+    if not labs:
+        return ""
+    for folder in _new_folders("unsaved"):
+        try:
+            files, unsaved = _save_labs(labs, folder)
+            if unsaved:
+                _append(folder / LOG_NAME, unsaved)
+        except OSError:
+            continue
+        place = files[0] if len(files) == 1 and not unsaved else folder
+        return _printable(f"paxos-tui: the lab's unsaved moves are in {place}")
+    lines = "".join(map(_list_moves, labs)).splitlines()
+    return "\n".join(map(_printable, [*lines, "paxos-tui: the lab's moves cannot be saved."]))
+
+
+def _new_folders(kind: str) -> Iterator[Path]:
     """Yield a new private folder in the state directory, then one in the temporary directory."""
-    prefix = time.strftime("crash-%Y-%m-%d-")
+    prefix = time.strftime(f"{kind}-%Y-%m-%d-")
     with contextlib.suppress(OSError, RuntimeError):  # RuntimeError: there is no home directory
         state = user_state_path("paxos-tui", ensure_exists=True)
         yield Path(tempfile.mkdtemp(prefix=prefix, dir=state))
@@ -73,16 +95,27 @@ def _save_labs(labs: Mapping[LabTimeline, set[SavedMoves]], folder: Path) -> tup
     return files, unsaved
 
 
-def _save_branches(timeline: LabTimeline, saved: set[SavedMoves], stem: Path) -> Iterator[Path]:
+def _unsaved_branches(timeline: LabTimeline, saved: set[SavedMoves]) -> list[str]:
+    """Return the names of the branches that the user has made and not saved."""
     deadline = time.monotonic() + BUSY_SECONDS
     while timeline.is_busy and time.monotonic() < deadline:
         time.sleep(0.01)
+    return [
+        branch.name
+        for branch in timeline.lab.fork().branches()
+        if branch.moves
+        and branch.moves not in timeline.given_moves
+        and SavedMoves(branch.wrong_rule, branch.moves) not in saved
+    ]
+
+
+def _save_branches(timeline: LabTimeline, saved: set[SavedMoves], stem: Path) -> Iterator[Path]:
+    names = _unsaved_branches(timeline, saved)
     lab = timeline.lab.fork()
-    for branch in lab.branches():
-        if branch.moves and SavedMoves(branch.wrong_rule, branch.moves) not in saved:
-            lab.rewind(0)  # a move that raised has left half of its effects
-            lab.switch(branch.name)
-            yield lab.save(f"{stem}-{branch.name}.toml")[0]
+    for name in names:
+        lab.rewind(0)  # a move that raised has left half of its effects
+        lab.switch(name)
+        yield lab.save(f"{stem}-{name}.toml")[0]
 
 
 def _list_moves(timeline: LabTimeline) -> str:

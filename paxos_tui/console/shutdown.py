@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import signal
 import sys
+import threading
 from collections.abc import Callable
 from typing import Final
 
@@ -34,6 +35,7 @@ class Shutdown:
         stop: stops the cluster; must be idempotent.
         is_ready: returns whether the main screen is mounted.
         report_crash: saves what can be saved after an exception; returns what to tell the user.
+        save_moves: saves the labs when there is nobody to ask; returns what to tell the user.
     """
 
     def __init__(
@@ -42,12 +44,16 @@ class Shutdown:
         stop: Callable[[], None],
         is_ready: Callable[[], bool],
         report_crash: Callable[[Exception], str],
+        save_moves: Callable[[], str],
     ) -> None:
         self._app = app
         self._stop = stop
         self._is_ready = is_ready
         self._report_crash = report_crash
         self._crash_message = ""
+        self._save_moves = save_moves
+        self._saving = threading.Lock()  # the watchdog saves too, in case the loop is stuck
+        self._saved_message: str | None = None
         self._code: int | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._watchdog: ExitWatchdog | None = None
@@ -59,7 +65,7 @@ class Shutdown:
             mouse: whether to enable the mouse.
             exit_message: returns an error to print once the screen has closed, or "".
         """
-        self._watchdog = ExitWatchdog(self._stop)
+        self._watchdog = ExitWatchdog(self._stop, save=self._save_once)
         try:
             with (
                 handle_signals(self._on_signal, signal.SIGTERM, signal.SIGHUP, signal.SIGINT),
@@ -70,7 +76,8 @@ class Shutdown:
                 except Exception as error:
                     self.record_crash(error)
                 self._stop()
-            message = "\n".join(filter(None, [exit_message(), self._crash_message]))
+            notes = [exit_message(), self._saved_message, self._crash_message]
+            message = "\n".join(filter(None, notes))
             if message:
                 with contextlib.suppress(OSError):  # the terminal is gone
                     print(message, file=sys.stderr)
@@ -123,9 +130,16 @@ class Shutdown:
     def _exit_when_ready(self, code: int) -> None:
         """Exit as soon as the main screen is fully mounted and can be unmounted safely."""
         if self._is_ready() or self._loop is None:
+            self._save_once()
             self._app.exit(return_code=code)
         else:
             self._loop.call_later(0.02, self._exit_when_ready, code)
+
+    def _save_once(self) -> None:
+        """Save the labs while the cluster still has its journal, unless a crash report has them."""
+        with self._saving:
+            if self._saved_message is None and self._watchdog and not self._crash_message:
+                self._saved_message = self._save_moves()
 
     def _exit_if_hung_up(self) -> None:
         """Exit if the terminal has closed; a non-controlling terminal sends no SIGHUP."""

@@ -21,6 +21,9 @@ from paxos_tui.text import visible
 EXIT_TIMEOUT: Final = 5.0
 """Seconds allowed for a clean exit before the watchdog forces one."""
 
+SAVE_TIMEOUT: Final = 60.0
+"""Seconds allowed for saving before a forced exit. A lab with a long past writes a recording."""
+
 REPORT_TIMEOUT: Final = 1.0
 """Seconds allowed for printing an error before a forced exit."""
 
@@ -84,10 +87,17 @@ class ExitWatchdog:
     Args:
         stop: stops the cluster before the forced exit.
         timeout: seconds to wait for the clean exit, and again for `stop`.
+        save: saves the user's work before the forced exit, or waits until that is done.
     """
 
-    def __init__(self, stop: Callable[[], None], timeout: float = EXIT_TIMEOUT) -> None:
+    def __init__(
+        self,
+        stop: Callable[[], None],
+        timeout: float = EXIT_TIMEOUT,
+        save: Callable[[], None] = lambda: None,
+    ) -> None:
         self._stop = stop
+        self._save = save
         self._timeout = timeout
         self._exit_codes: queue.SimpleQueue[int | None] = queue.SimpleQueue()
         self._closed = threading.Event()
@@ -113,6 +123,10 @@ class ExitWatchdog:
         code = self._exit_codes.get()
         if code is None or self._closed.wait(self._timeout):
             return
+        started = time.monotonic()
+        _call_with_timeout(self._save, SAVE_TIMEOUT)
+        if self._closed.wait(min(time.monotonic() - started, self._timeout)):
+            return  # only the saving was slow
         problem = _call_with_timeout(self._stop, self._timeout)
         if self._attributes is not None and not is_background(0):
             with contextlib.suppress(termios.error, OSError):

@@ -121,6 +121,10 @@ class VisitorApp(PaxosApp):
         lines = "".join(traceback.format_exception(error)).splitlines()
         return "\n".join(map(readable, lines))
 
+    def _save_moves(self) -> str:
+        """Save nothing, since a visitor must not fill the server's disk."""
+        return ""
+
     # --- frames --------------------------------------------------------------------------
     # There is no frame timer: in sixty consoles at rest, it would take most of a core.
 

@@ -1,18 +1,21 @@
-"""After a bug, the console logs the traceback, saves the lab's moves and says where both are."""
+"""After a bug or a signal, the console saves the lab's moves and any traceback, and says where."""
 
 from __future__ import annotations
 
 import re
+import signal
 import sys
 import tempfile
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from paxos_engine.lab import Lab
 from paxos_engine.scenarios import perform
 from paxos_engine.scenarios.parser import read_scenario
-from paxos_tui.console.crash_report import report_crash
+from paxos_tui.console.crash_report import report_crash, save_unsaved_moves
+from paxos_tui.console.viewer import SavedMoves
 from paxos_tui.timeline.lab import LabTimeline
 from tests.tui.lab_driving import open_lab
 from tests.tui.terminals import Terminal
@@ -76,6 +79,83 @@ def test_a_bug_ends_the_console_with_one_line_and_saves_the_moves(
     assert re.match(f"Traceback.*{error}", Path(log).read_text(encoding="utf-8"), re.DOTALL)
     assert len(saved_moves(Path(moves))) == 1
     assert perform(read_scenario(Path(moves))).good
+
+
+STUCK_CONSOLE = """
+import threading
+from paxos_tui.__main__ import main
+from paxos_tui.console.handlers.display import DisplayHandler
+
+DisplayHandler.zoom = lambda self: (print("stuck", file=open(2, "w")), threading.Event().wait())
+main()
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("controls", [True, False], ids=["by SIGHUP", "without a signal"])
+@pytest.mark.real_time
+def test_a_closed_terminal_saves_a_lab_with_its_past(tmp_path: Path, controls: bool) -> None:
+    command = [sys.executable, "-m", "paxos_tui"]
+    environment = {"XDG_STATE_HOME": str(tmp_path)}
+    with Terminal(command, controls=controls, environment=environment) as terminal:
+        terminal.expect(" is primary.")
+        terminal.type("O")
+        terminal.expect("move 0")
+        terminal.type("T")
+        terminal.expect("move 1")
+        terminal.hang_up()
+        assert terminal.wait() == 128 + signal.SIGHUP
+    [moves] = tmp_path.glob("paxos-tui/unsaved-*/lab-A.toml")
+    assert len(saved_moves(moves)) == 1
+    assert perform(read_scenario(moves)).good
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_stuck", [False, True], ids=["at rest", "stuck"])
+@pytest.mark.real_time
+def test_a_signal_saves_the_moves_once(tmp_path: Path, is_stuck: bool) -> None:
+    command = [sys.executable, "-c", STUCK_CONSOLE, "lab"]
+    with Terminal(command, environment={"XDG_STATE_HOME": str(tmp_path)}) as terminal:
+        terminal.expect("move 0")
+        terminal.type("T")
+        terminal.expect("move 1")
+        if is_stuck:
+            terminal.type("z")
+            terminal.expect_raw(b"stuck")
+        terminal.child.send_signal(signal.SIGTERM)
+        assert terminal.read_until_exit() == 128 + signal.SIGTERM
+    [moves] = tmp_path.glob("paxos-tui/*/*")
+    assert len(saved_moves(moves)) == 1
+    assert is_stuck or f"unsaved moves are in {moves}".encode() in terminal.raw
+
+
+def test_a_signal_leaves_no_folder_unless_the_user_has_unsaved_moves(tmp_path: Path) -> None:
+    given = lab_with_a_move()
+    given.given_moves = [given.moves]
+    saved = lab_with_a_move()
+    labs = {LabTimeline(Lab()): set(), given: set(), saved: {SavedMoves("", saved.moves)}}
+    assert save_unsaved_moves(labs) == ""
+    assert not list(tmp_path.glob("state/*/*"))
+
+
+def test_a_move_that_does_not_end_keeps_no_earlier_one_from_being_saved(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("paxos_tui.console.crash_report.BUSY_SECONDS", 0.02)
+    lab = lab_with_a_move()
+    lab.is_busy = True
+    assert saved_moves(Path(save_unsaved_moves({lab: set()}).split()[-1])) == ["run-on"]
+
+
+def test_a_signal_lists_the_moves_that_cannot_be_saved(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Lab, "save", lambda *_: 1 / 0)
+    labs = {lab_with_a_move(): set()}
+    folder = Path(save_unsaved_moves(labs).split()[-1])
+    assert "branch A:\nrun-on\n" in (folder / "error.log").read_text(encoding="utf-8")
+    monkeypatch.setattr(tempfile, "mkdtemp", Mock(side_effect=OSError))
+    assert re.search("run-on.*cannot be saved", save_unsaved_moves(labs), re.DOTALL)
 
 
 @pytest.mark.slow

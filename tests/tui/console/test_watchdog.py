@@ -31,3 +31,14 @@ def test_a_failed_stop_is_named_and_changes_the_exit_code(
     watchdog.close()
     assert code == 1
     assert cause in capfd.readouterr().err
+
+
+def test_the_work_is_saved_before_a_forced_exit_stops_the_cluster(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    steps = queue.SimpleQueue()
+    monkeypatch.setattr(os, "_exit", steps.put)
+    watchdog = ExitWatchdog(lambda: steps.put("stop"), 0.3, lambda: steps.put("save"))
+    watchdog.arm(129)
+    assert [steps.get(), steps.get(), steps.get()] == ["save", "stop", 129]
+    watchdog.close()
