@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from paxos_tui.marking.files import Entry, composed, raw_bytes
+from paxos_tui.marking.files import Entry, composed, is_garbled
 from paxos_tui.marking.student import Student
 from paxos_tui.marking.upload import ATTEMPT_DIGITS, Upload
 
@@ -54,7 +54,7 @@ def _group_reading(upload: Upload) -> Upload | None:
     is_on_time = composed(upload.entry.path.name).startswith(group_name)
     if not (file and user_id and is_on_time):
         return None
-    group = Student(group_name, user_id, student.system, raw_bytes(upload.entry, group_name))
+    group = Student(group_name, user_id, student.system, is_garbled(upload.entry, group_name))
     file_id = file["id"] or ""
     return Upload(upload.entry, group, file["name"], file_id.zfill(ATTEMPT_DIGITS))
 

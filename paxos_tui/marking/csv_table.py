@@ -2,37 +2,29 @@
 
 from __future__ import annotations
 
-import codecs
 import csv
 import io
+import json
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
-from paxos_tui.marking.code_pages import SPREADSHEET_CODE_PAGES, decode_exactly
-
-_WIDE_ENCODINGS: Final = ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be")
-_BOM: Final = "\ufeff"
+from paxos_tui.marking.files import has_stray_bytes
 
 
 class Decoded(NamedTuple):
-    """The text of a file, and the encoding in which to write it back.
-
-    Args:
-        is_guess: whether the file is not Unicode, so that its letters may be other ones.
-        bom: the byte order mark that the file begins with, if the encoding does not write one.
-    """
+    """The text of a file, and the encoding in which to write it back."""
 
     text: str
     encoding: str
-    is_guess: bool = False
-    bom: bytes = b""
 
     @property
     def is_utf8(self) -> bool:
-        """Whether the file is valid UTF-8, which every course system imports."""
-        return self.encoding.startswith("utf-8") and not self.is_guess
+        """Whether the file is UTF-8, which every course system imports."""
+        if self.encoding == "utf-8":
+            return not has_stray_bytes(self.text)
+        return self.encoding == "utf-8-sig"
 
 
 class Row(NamedTuple):
@@ -71,35 +63,14 @@ class Table:
                 cells[column] = new_values[index]
             line = delimiter.join(_quoted_if_needed(cell, delimiter) for cell in cells)
             lines.append(line + newline)
-        return self.source.bom + "".join(lines).encode(self.source.encoding, "surrogateescape")
+        return "".join(lines).encode(self.source.encoding, "surrogateescape")
 
 
-def possible_texts(data: bytes) -> Iterator[Decoded]:
-    """Yield the text of a Unicode file, or else its text in each code page that fits."""
-    if data.startswith(codecs.BOM_UTF8):
-        yield Decoded(data.decode("utf-8-sig", "surrogateescape"), "utf-8-sig")
-    elif (wide := _decode_wide(data)) is not None:
-        yield wide
-    elif (text := decode_exactly(data, "utf-8")) is not None:
-        yield Decoded(text, "utf-8")
-    else:
-        for encoding in SPREADSHEET_CODE_PAGES:
-            if (text := decode_exactly(data, encoding)) is not None:
-                yield Decoded(text, encoding, is_guess=True)
-        # This one is right for UTF-8 with some stray bytes.
-        yield Decoded(data.decode("utf-8", "surrogateescape"), "utf-8", is_guess=True)
-
-
-def _decode_wide(data: bytes) -> Decoded | None:
-    """Return the text of a file in UTF-16 or UTF-32; None if it is in another encoding."""
-    for encoding in _WIDE_ENCODINGS:
-        bom = _BOM.encode(encoding)
-        if data.startswith(bom):
-            return Decoded(data.removeprefix(bom).decode(encoding, "replace"), encoding, bom=bom)
-    if data[:2].count(0) != 1:
-        return None
-    encoding = "utf-16-le" if data[0] else "utf-16-be"  # an ASCII letter, and its zero byte
-    return Decoded(data.decode(encoding, "replace"), encoding)
+def decode(data: bytes) -> Decoded:
+    """Return the text of a file. Unless that is UTF-16 or UTF-32, it keeps every stray byte."""
+    encoding = json.detect_encoding(data)
+    errors = "surrogateescape" if encoding.startswith("utf-8") else "replace"
+    return Decoded(data.decode(encoding, errors), encoding)
 
 
 def split_rows(text: str, delimiter: str) -> tuple[list[Row], str]:

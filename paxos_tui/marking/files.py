@@ -198,23 +198,20 @@ def composed(name: str) -> str:
     return unicodedata.normalize("NFC", name)
 
 
-def raw_bytes(entry: Entry, text: str) -> bytes:
-    """Return the bytes of a part of an entry's name, if their encoding is unknown, or nothing."""
-    if text.isascii():
-        return b""
-    if entry.archive is None:
-        has_stray_bytes = re.search("[\udc80-\udcff]", text)
-        return os.fsencode(text) if has_stray_bytes else b""
+def has_stray_bytes(text: str) -> bool:
+    """Return whether a text has bytes that are not UTF-8, which Python keeps as surrogates."""
+    return bool(re.search("[\udc80-\udcff]", text))
+
+
+def is_garbled(entry: Entry, text: str) -> bool:
+    """Return whether a part of an entry's name is not Unicode, so that its letters are unknown."""
+    if text.isascii() or entry.archive is None:
+        return has_stray_bytes(text)
     if isinstance(entry, File):
         member = entry.member
     else:
         member = entry.members[0].info if entry.members else None
-    if member is None or _unicode_name(member) is not None:
-        return b""
-    try:
-        return text.encode("cp437")
-    except UnicodeError:
-        return b""  # it is the name of the archive itself
+    return member is not None and _unicode_name(member) is None
 
 
 def folded(text: str) -> str:

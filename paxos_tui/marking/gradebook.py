@@ -8,15 +8,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from decimal import ROUND_HALF_UP, Decimal
 from pathlib import Path
 from typing import Final
 
 from paxos_engine.grader.levels import Level
 from paxos_engine.trace.wording import listed
-from paxos_tui.marking.csv_table import Decoded, Table, possible_texts, split_rows
-from paxos_tui.marking.files import File, UnreadableError
+from paxos_tui.marking.csv_table import Decoded, Table, decode, split_rows
+from paxos_tui.marking.files import File, UnreadableError, has_stray_bytes
 from paxos_tui.marking.rosters import Enrolled, Roster, parse_number, read_roster
 
 MAX_GRADEBOOK_BYTES: Final = 50_000_000
@@ -29,11 +29,7 @@ class GradebookError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Gradebook:
-    """A gradebook, with the column to fill in and the points for the highest level.
-
-    Args:
-        other_decodings: the same file in the other code pages that fit it, if it is not Unicode.
-    """
+    """A gradebook, with the column to fill in and the points for the highest level."""
 
     system: str
     students: Sequence[Enrolled]
@@ -41,7 +37,6 @@ class Gradebook:
     column: int
     points: Decimal
     decimal_mark: str
-    other_decodings: Sequence[Gradebook] = ()
 
     @property
     def title(self) -> str:
@@ -75,19 +70,13 @@ def read_gradebook(path: Path, column: str = "", points: Decimal | None = None) 
         data = File(path).read(MAX_GRADEBOOK_BYTES)
     except UnreadableError as error:
         raise GradebookError(str(error)) from None
-    decodings = []
-    errors = []
-    for source in possible_texts(data):
-        try:
-            decodings.append(_parse(source, column, points))
-        except GradebookError as error:
-            errors.append(error)
-    if not decodings:
-        raise errors[0]
-    first, *others = decodings
-    if any(other.column != first.column for other in others):
-        raise GradebookError("its encoding is unknown, so --column is unclear: save it as UTF-8")
-    return replace(first, other_decodings=others)
+    source = decode(data)
+    try:
+        return _parse(source, column, points)
+    except GradebookError as error:
+        if has_stray_bytes(source.text):
+            raise GradebookError(f'{error} (it is not in UTF-8: save it as "CSV UTF-8")') from None
+        raise
 
 
 def _parse(source: Decoded, wanted_column: str, points: Decimal | None) -> Gradebook:

@@ -12,7 +12,7 @@ import yaml
 
 from paxos_engine.grader.source import MAX_FILE_BYTES, decode
 from paxos_tui.marking import canvas
-from paxos_tui.marking.files import Entry, File, UnreadableError, composed, raw_bytes
+from paxos_tui.marking.files import Entry, File, UnreadableError, composed, is_garbled
 from paxos_tui.marking.student import Student
 from paxos_tui.marking.upload import ATTEMPT_DIGITS, Upload
 
@@ -177,7 +177,7 @@ def _uploads(layout: Layout, folder_name: str, entries: Sequence[Entry]) -> list
             continue
         parts = defaultdict(str, match.groupdict(""))
         name = parts["name"] or parts["id"]
-        student = Student(name, parts["id"], layout.system, raw_bytes(entry, name))
+        student = Student(name, parts["id"], layout.system, is_garbled(entry, name))
         attempt = parts["attempt"].zfill(ATTEMPT_DIGITS)
         uploads.append(Upload(entry, student, parts["file"], attempt))
     return uploads

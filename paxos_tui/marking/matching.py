@@ -3,7 +3,8 @@
 A wrong mark is worse than a missing one, since nobody notices it. So a row is taken only for an id
 of the right kind, or for a name that is equal after the course system's own change of names, and
 only if no other row fits. Separators count in the names of groups, but not in those of people.
-Similar names are merely candidates, which the teacher gets to see.
+Similar names are merely candidates, which the teacher gets to see. A name that is not Unicode
+equals no other.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from itertools import chain
 from typing import Final, NamedTuple
 
 from paxos_tui.marking.canvas import may_be_group
-from paxos_tui.marking.code_pages import ZIP_CODE_PAGES, decode_exactly
+from paxos_tui.marking.files import has_stray_bytes
 from paxos_tui.marking.gradebook import Gradebook
 from paxos_tui.marking.names import (
     Spelling,
@@ -48,55 +49,12 @@ class Match(NamedTuple):
         return [] if self.doubt else [enrolled.row for enrolled in self.rows]
 
 
-class Matching(NamedTuple):
-    """A match for each student, and both sides in the encodings in which they fit best."""
-
-    gradebook: Gradebook
-    students: Sequence[Student]
-    matches: Sequence[Match]
-
-
-def match_students(students: Sequence[Student], gradebook: Gradebook) -> Matching:
-    """Match the students of a download with the rows of a gradebook.
-
-    Where an encoding is unknown, those in which the most names are equal count. A row is certain
-    only if they all agree on it.
-    """
-    best, *rivals = _best_decodings(students, gradebook)
-    matches = []
-    for index, match in enumerate(best.matches):
-        others = [rival.matches[index] for rival in rivals]
-        if all(other.certain_rows == match.certain_rows for other in others):
-            matches.append(match)
-        else:
-            rows = _merged(match.rows, *(other.rows for other in others))
-            matches.append(Match(rows, "the encoding of the names is unclear"))
-    return best._replace(matches=_without_shared_rows(matches))
-
-
-def _best_decodings(students: Sequence[Student], gradebook: Gradebook) -> list[Matching]:
-    """Match in each pair of encodings, and return the results with the most equal names."""
-    downloads = list(dict.fromkeys(_decodings(students)))
-    by_equal_names: dict[int, list[Matching]] = defaultdict(list)
-    for decoded in (gradebook, *gradebook.other_decodings):
-        matcher = _Matcher(decoded)
-        for download in downloads:
-            matching = Matching(decoded, download, matcher.match_all(download))
-            by_equal_names[matcher.count_equal_names(download)].append(matching)
-    return by_equal_names[max(by_equal_names)]
-
-
-def _decodings(students: Sequence[Student]) -> Iterator[tuple[Student, ...]]:
-    """Yield the students with their names in each code page that a zip archive may have."""
-    for code_page in ZIP_CODE_PAGES:
-        yield tuple(_decoded(student, code_page) for student in students)
-
-
-def _decoded(student: Student, code_page: str) -> Student:
-    if not student.raw_name:
-        return student
-    name = decode_exactly(student.raw_name, code_page)
-    return student._replace(name=name or student.raw_name.decode(code_page, "replace"))
+def match_students(students: Sequence[Student], gradebook: Gradebook) -> list[Match]:
+    """Return the match in a gradebook for each student of a download."""
+    students = [
+        student._replace(name="") if student.is_garbled else student for student in students
+    ]
+    return _without_shared_rows(_Matcher(gradebook).match_all(students))
 
 
 def _without_shared_rows(matches: Sequence[Match]) -> list[Match]:
@@ -135,11 +93,13 @@ class _Names:
 
     def __init__(self, students: Sequence[Enrolled], spelling: Spelling) -> None:
         self._spelling = spelling
+        self._has_garbled_rows = any(row.is_garbled for row in students)
         self._given_first = self._index(students, _given_first)
         self._family_first = self._index(students, _family_first)
 
     def _index(self, students: Sequence[Enrolled], name_of: Callable[[Enrolled], str]) -> _Index:
-        return _Index(students, lambda row: [person_key(self._spelling.expected(name_of(row)))])
+        readable = [row for row in students if not row.is_garbled]
+        return _Index(readable, lambda row: [person_key(self._spelling.expected(name_of(row)))])
 
     def _key(self, name: str) -> str:
         return person_key(self._spelling.found(name))
@@ -165,17 +125,29 @@ class _Names:
         """Return the rows for each name of a download.
 
         Li Wei is not Wei Li. So the family name comes first only if most of the class has it so.
+        If that depends on names that cannot be compared, only a comma settles the order.
         """
         unclear = [name for name in names if "," not in name]
         usual_count = sum(bool(self.usual(name)) for name in unclear)
         family_first_count = sum(bool(self.family_first(name)) for name in unclear)
-        if family_first_count > max(1, len(unclear) // 2, usual_count):
+        unknown_count = sum(map(self._may_be_garbled, unclear))
+        half = max(1, len(unclear) // 2)
+        if self._spelling.is_family_first or (
+            family_first_count + unknown_count <= max(half, usual_count)
+        ):
+            return [self.usual(name) for name in names]
+        if family_first_count > max(half, usual_count + unknown_count):
             return [self.usual(name) if "," in name else self.family_first(name) for name in names]
-        return [self.usual(name) for name in names]
+        return [self.usual(name) if "," in name else [] for name in names]
+
+    def _may_be_garbled(self, name: str) -> bool:
+        """Return whether a name of the download is garbled, or may be that of a garbled row."""
+        has_row = bool(self.usual(name) or self.family_first(name))
+        return not name or (self._has_garbled_rows and not has_row)
 
 
 class _Matcher:
-    """Matches a download with a gradebook, each in one encoding."""
+    """Matches a download with a gradebook. A student whose name is garbled comes without one."""
 
     def __init__(self, gradebook: Gradebook) -> None:
         self._system = gradebook.system
@@ -187,15 +159,6 @@ class _Matcher:
             self._students, lambda row: map(moodle_group_name, row.groups.values())
         )
         self._names: dict[str, _Names] = {}
-
-    def count_equal_names(self, students: Sequence[Student]) -> int:
-        """Return how many students have the name of a row or a group."""
-        count = 0
-        for student in students:
-            names = self._names_for(student.system)
-            rows = names.usual(student.name) or names.family_first(student.name)
-            count += bool(rows or self._members(student))
-        return count
 
     def match_all(self, students: Sequence[Student]) -> list[Match]:
         """Return a match for each student. Those from one system are matched together."""
@@ -221,7 +184,8 @@ class _Matcher:
         if other is None or self._has_id_and_name(student):
             return _single(rows)
         other_rows = self._rows_with_id(other)
-        fits_both = student.is_guess and bool(other_rows)
+        is_garbled = student.is_garbled or any(row.is_garbled for row in other_rows)
+        fits_both = (student.is_guess or is_garbled) and bool(other_rows)
         if fits_both or may_be_group(student) or self._has_id_and_name(other):
             doubt = "it is unclear which number in the file name is the id"
             return Match(_merged(rows, other_rows), doubt)
@@ -308,10 +272,9 @@ class _Matcher:
 
     def _has_id_and_name(self, student: Student) -> bool:
         spelling = spelling_of(student.system)
-        for row in self._rows_with_id(student):
-            if spelling.found(student.name) in map(spelling.expected, [row.name, row.pseudonym]):
-                return True
-        return False
+        names = [name for row in self._rows_with_id(student) for name in (row.name, row.pseudonym)]
+        expected = [spelling.expected(name) for name in names if not has_stray_bytes(name)]
+        return not student.is_garbled and spelling.found(student.name) in expected
 
     def _has_similar_name(self, student: Student) -> bool:
         """Return whether a student's name has all the words of the row with their id."""
@@ -319,7 +282,7 @@ class _Matcher:
         if row in self._names_for(student.system).usual(student.name):
             return True
         words = set(loose_words(student.name))
-        row_words = set(loose_words(row.name))
+        row_words = set() if row.is_garbled else set(loose_words(row.name))
         return self._has_id_and_name(student) or (bool(row_words) and row_words <= words)
 
     def _names_for(self, system: str) -> _Names:

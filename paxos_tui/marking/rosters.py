@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Final, NamedTuple, TypeAlias
 
+from paxos_tui.marking.files import has_stray_bytes
 from paxos_tui.marking.names import typed_name
 
 _Rows: TypeAlias = Sequence[Sequence[str]]
@@ -44,6 +45,11 @@ class Enrolled:
     aliases: Sequence[str] = ()
     groups: Mapping[int, str] = field(default_factory=dict)
     pseudonym: str = ""
+
+    @property
+    def is_garbled(self) -> bool:
+        """Whether their name is not Unicode, so that it cannot be compared."""
+        return has_stray_bytes(self.name)
 
 
 class Roster(NamedTuple):

@@ -9,7 +9,7 @@ class Student(NamedTuple):
     """A student or a group, with their id in a course system and the name of that system.
 
     Args:
-        raw_name: the bytes of the name, if the download does not say how they are encoded.
+        is_garbled: whether the name is not Unicode in the download, so that it may be misread.
         other_reading: who else the file names can stand for; see `canvas.py`.
         is_guess: whether the download gives no reason to prefer this reading to the other.
         email: their address, if the download has it. Without a student number it is the `id` too.
@@ -18,7 +18,7 @@ class Student(NamedTuple):
     name: str
     id: str = ""
     system: str = ""
-    raw_name: bytes = b""
+    is_garbled: bool = False
     other_reading: Student | None = None
     is_guess: bool = False
     email: str = ""

@@ -20,9 +20,9 @@ from paxos_tui.marking.files import (
     as_folder,
     composed,
     is_container,
+    is_garbled,
     leftover_reason,
     on_disk,
-    raw_bytes,
     sort_key,
 )
 from paxos_tui.marking.layouts import LAYOUTS, Layout
@@ -386,7 +386,7 @@ def _shared_entries(
 
 def _named_after(entry: Entry) -> Student:
     name = stem(entry)
-    return Student(name, raw_name=raw_bytes(entry, name))
+    return Student(name, is_garbled=is_garbled(entry, name))
 
 
 def _place_of(entry: Entry, folder: PurePosixPath) -> PurePosixPath:

@@ -42,7 +42,6 @@ class Transfer:
     """The marks for a gradebook, and everybody who needs a look.
 
     Args:
-        gradebook: in the encoding that fits the download best.
         scores: the new cells, by the index of their row.
         by_name: those whose row was found by their name, and not by an id.
         replaced: those who had another mark before.
@@ -65,6 +64,12 @@ class Transfer:
     only_in_download: list[Notice] = field(default_factory=list)
     only_in_gradebook: list[Enrolled] = field(default_factory=list)
 
+    @property
+    def unmatched(self) -> list[Student]:
+        """The students of the download for whom no row is certain."""
+        notices = self.only_in_download + self.left_out
+        return [notice.student for notice in notices if isinstance(notice.student, Student)]
+
 
 def transfer_marks(
     results: Sequence[Result], gradebook: Gradebook, *, keep_marks: bool = False
@@ -73,12 +78,13 @@ def transfer_marks(
 
     With `keep_marks`, only empty cells are filled.
     """
-    matching = match_students([result.submission.student for result in results], gradebook)
-    roster = matching.gradebook.students
-    transfer = Transfer(matching.gradebook)
+    students = [result.submission.student for result in results]
+    matches = match_students(students, gradebook)
+    roster = gradebook.students
+    transfer = Transfer(gradebook)
     candidates = Candidates(roster)
     matched_rows: set[int] = set()
-    for result, student, match in zip(results, matching.students, matching.matches, strict=True):
+    for result, student, match in zip(results, students, matches, strict=True):
         matched_rows.update(match.certain_rows)
         if not match.rows:
             notice = Notice(student, candidates=candidates.for_student(student))

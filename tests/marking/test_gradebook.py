@@ -13,6 +13,7 @@ import pytest
 
 from paxos_tui.commands.reports.gradebook import GradebookReport
 from paxos_tui.marking.exercise import Exercise
+from paxos_tui.marking.files import has_stray_bytes
 from paxos_tui.marking.gradebook import GradebookError, read_gradebook
 from paxos_tui.marking.mark import Mark
 from paxos_tui.marking.result import best_result
@@ -66,8 +67,8 @@ def _fill(gradebook, students, mark=None, **options):
     ]
     transfer = transfer_marks(results, gradebook, **options)
     source = gradebook.table.source
-    data = gradebook.filled(transfer.scores).removeprefix(source.bom)
-    text = data.decode(source.encoding, "replace")
+    data = gradebook.filled(transfer.scores)
+    text = data.decode("cp1252" if has_stray_bytes(source.text) else source.encoding, "replace")
     rows = _cells(text, ";" if gradebook.table.delimiter == ";" else ",")
     column = [rows[student.row][gradebook.column] for student in gradebook.students]
     return column, GradebookReport("copy", transfer).as_data(), rows
@@ -208,9 +209,18 @@ def test_every_other_cell_keeps_its_bytes(tmp_path, encoding, note, newline):
     assert len(warnings) == (encoding != "utf-8-sig")
 
 
-def test_a_column_is_found_by_its_name_in_a_code_page(tmp_path):
+def test_a_column_whose_name_is_not_unicode_is_refused_with_the_remedy(tmp_path):
     text = CANVAS.replace("Paxos 2", "作业").replace("Díaz, Zoë", "Diaz, Zoe")
-    assert _read(tmp_path, text.encode("gbk"), "作业").title == "作业 (56)"
+    with pytest.raises(GradebookError, match='save it as "CSV UTF-8"'):
+        _read(tmp_path, text.encode("gbk"), "作业")
+    assert _read(tmp_path, text, "作业").title == "作业 (56)"
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-be"])
+def test_a_byte_order_mark_is_read_and_written(tmp_path, encoding):
+    gradebook = _read(tmp_path, f"\ufeff{WORKSHEET}".encode(encoding))
+    column, _, rows = _fill(gradebook, [("Zoë Díaz",)])
+    assert (column[0], rows[0][0], rows[1][1]) == ("16.67", "Identifier", "Zoë Díaz")
 
 
 @pytest.mark.parametrize(

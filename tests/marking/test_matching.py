@@ -174,23 +174,30 @@ def _random_export(rng, system, people):
     "seeds",
     [12, pytest.param(60, marks=pytest.mark.slow), pytest.param(1000, marks=pytest.mark.soak)],
 )
-def test_no_mark_reaches_another_row(tmp_path, system, has_groups, rows_of, min_share, seeds):
+@pytest.mark.parametrize("is_unicode", [True, False])
+def test_no_mark_reaches_another_row(
+    tmp_path, system, has_groups, rows_of, min_share, seeds, is_unicode
+):
+    mixed = [("gb18030", "utf-8"), ("utf-8", "gb18030"), ("gb18030", "gb18030")]
     outcomes = Counter()
     for seed in range(seeds):
         rng = random.Random(seed)
         people = _random_class(rng, has_groups)
         exported = _random_export(rng, system, people)
-        download = zipped(_random_download(rng, system, people))
-        submissions, gradebook = _open(tmp_path, download, rows_of(exported))
+        files = _random_download(rng, system, people)
+        zip_page, excel_page = rng.choice(mixed)
+        download = zipped(files) if is_unicode else zipped_on_windows(files, zip_page)
+        encoding = "utf-8" if is_unicode else excel_page
+        submissions, gradebook = _open(tmp_path, download, rows_of(exported), encoding)
         person_in = {row.row: p for row, p in zip(gradebook.students, exported, strict=True)}
-        matching = match_students([submission.student for submission in submissions], gradebook)
-        for submission, match in zip(submissions, matching.matches, strict=True):
+        matches = match_students([submission.student for submission in submissions], gradebook)
+        for submission, match in zip(submissions, matches, strict=True):
             marked = {str(person_in[row].id) for row in match.certain_rows}
             for solution in submission.solutions:
                 owners = solution.main.read().decode().partition("#")[2].split()
                 assert marked <= set(owners), (seed, submission.student)
             outcomes[bool(marked)] += 1
-    assert outcomes[True] >= min_share * outcomes.total()
+    assert outcomes[True] >= (min_share if is_unicode else 0) * outcomes.total()
 
 
 ORDINARY_NAMES = [
@@ -269,9 +276,9 @@ def test_in_an_ordinary_class_everybody_gets_their_own_mark(tmp_path, download_o
         download = zipped(download_of(rng, submitters))
         submissions, gradebook = _open(tmp_path, download, rows_of(exported))
         id_in = {row.row: p.id for row, p in zip(gradebook.students, exported, strict=True)}
-        matching = match_students([submission.student for submission in submissions], gradebook)
+        matches = match_students([submission.student for submission in submissions], gradebook)
         owners = {}
-        for submission, match in zip(submissions, matching.matches, strict=True):
+        for submission, match in zip(submissions, matches, strict=True):
             owner = int(submission.solutions[0].main.read().decode().partition("#")[2])
             owners.update({id_in[row]: owner for row in match.certain_rows})
         assert owners == {person.id: person.id for person in people[1:-1]}, seed
@@ -396,19 +403,54 @@ def test_names_on_github_are_logins_only_if_most_of_them_are(tmp_path, handles, 
     ],
 )
 @pytest.mark.parametrize("ending", [".py", "_7_assignsubmission_file/mine.py"])
-def test_names_in_a_code_page_are_matched(tmp_path, given, family, zip_page, excel_page, ending):
-    files = {f"{given} {family}{ending}": BOTH}
+def test_names_that_are_not_unicode_get_no_mark_and_a_remedy(
+    tmp_path, given, family, zip_page, excel_page, ending
+):
+    files = {f"{given} {family}{ending}": BOTH, f"Ada Adams{ending}".replace("7", "8"): BOTH}
     rows = _moodle_export([Person(given, family, 1), Person("Ada", "Adams", 2)])
-    from_windows = zipped_on_windows(files, zip_page)
-    assert _transfer(tmp_path, from_windows, rows)[0] == [given]
-    assert _transfer(tmp_path, zipped(files), rows, excel_page)[0] == [given]
-    assert len(_transfer(tmp_path, from_windows, rows, excel_page)[0]) == 1
+    assert _transfer(tmp_path, zipped(files), rows)[0] == [given, "Ada"]
+    marked, report = _transfer(tmp_path, zipped_on_windows(files, zip_page), rows)
+    assert (marked, report.count("Save it with names in UTF-8")) == (["Ada"], 1)
+    marked, report = _transfer(tmp_path, zipped(files), rows, excel_page)
+    assert (marked, report.count("CSV UTF-8"), "may not match" in report) == (["Ada"], 1, True)
 
 
-def test_a_name_that_fits_in_two_code_pages_gets_no_mark(tmp_path):
-    rows = _moodle_export([Person("Jøn", "Li", 1), Person("JŤn", "Li", 2)])
-    marked, report = _transfer(tmp_path, zipped_on_windows({"Jøn Li.py": BOTH}, "cp850"), rows)
-    assert (marked, "the encoding of the names is unclear" in report) == ([], True)
+@pytest.mark.parametrize(
+    ("file", "zip_page", "other", "excel_page"),
+    [
+        ("Sıla Li.py", "cp857", Person("Sìla", "Li", 1), "utf-8"),  # noqa: RUF001
+        ("lirene_7_9_a.py", "utf-8", Person("Renée", "Li", 1), "cp1252"),
+        ("ア Li.py", "cp932", Person("ヂ", "Li", 1), "cp932"),  # they end in "A" and "a"
+    ],
+)
+def test_a_name_that_is_misread_as_another_gets_no_mark(
+    tmp_path, file, zip_page, other, excel_page
+):
+    download = zipped_on_windows({file: BOTH}, zip_page)
+    assert _transfer(tmp_path, download, _moodle_export([other]), excel_page)[0] == []
+
+
+def test_the_order_of_names_is_not_guessed_from_the_few_that_are_unicode(tmp_path):
+    people = [Person("Zoë", "Díaz", 1), Person("José", "Ruiz", 2), Person("Li", "Wei", 3)]
+    files = dict.fromkeys(["Díaz Zoë.py", "Ruiz José.py", "Li Wei.py"], BOTH)
+    rows = _moodle_export([*people, Person("Wei", "Li", 4)])
+    assert _transfer(tmp_path, zipped(files), rows)[0] == ["Zoë", "José", "Wei"]
+    assert _transfer(tmp_path, zipped(files), rows, "cp1252")[0] == []
+    assert _transfer(tmp_path, zipped_on_windows(files, "cp850"), rows)[0] == []
+
+
+@pytest.mark.parametrize(
+    ("files", "rows_of"),
+    [
+        (["díazzoë_1_7_a.py", "adamsada_2_8_a.py", "brownben_3_9_a.py"], _canvas_gradebook),
+        (_moodle_files("Zoë Díaz_1", "Ada Adams_2", "Ben Brown_3"), _worksheet),
+    ],
+)
+def test_an_id_still_matches_if_the_name_is_not_unicode(tmp_path, files, rows_of):
+    people = [Person("Zoë", "Díaz", 1), Person("Ada", "Adams", 2), Person("Ben", "Brown", 3)]
+    download = zipped_on_windows(dict.fromkeys(files, BOTH), "cp850")
+    marked, report = _transfer(tmp_path, download, rows_of(people), "cp1252")
+    assert (len(marked), "match" in report) == (3, False)
 
 
 def test_a_name_in_unicode_is_never_read_in_a_code_page(tmp_path):

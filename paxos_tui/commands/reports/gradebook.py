@@ -10,6 +10,7 @@ from typing import Any, Final
 
 from paxos_engine.trace.wording import counted
 from paxos_tui.grade_report.layout import labelled
+from paxos_tui.marking.files import has_stray_bytes
 from paxos_tui.marking.rosters import Enrolled
 from paxos_tui.marking.student import Student
 from paxos_tui.marking.transfer import Difference, Notice, Transfer
@@ -19,6 +20,14 @@ MAX_CANDIDATES_SHOWN: Final = 8
 NOT_UTF8: Final = (
     "The gradebook is not in UTF-8, and the copy keeps its encoding. Choose that encoding for the"
     ' import, or save the gradebook as "CSV UTF-8" and run this again.'
+)
+GARBLED_GRADEBOOK: Final = (
+    "The gradebook is not in UTF-8, so some names may not match."
+    ' Save it as "CSV UTF-8" and run this again.'
+)
+GARBLED_DOWNLOAD: Final = (
+    "Some names in the download are not in UTF-8, so they do not match."
+    " Save it with names in UTF-8, or give the folder that was zipped, and run this again."
 )
 
 
@@ -100,7 +109,15 @@ class GradebookReport:
         return lists
 
     def _warnings(self) -> list[str]:
-        warnings = [] if self.transfer.gradebook.table.source.is_utf8 else [NOT_UTF8]
+        source = self.transfer.gradebook.table.source
+        unmatched = self.transfer.unmatched
+        warnings = []
+        if unmatched and has_stray_bytes(source.text):
+            warnings.append(GARBLED_GRADEBOOK)
+        elif not source.is_utf8:
+            warnings.append(NOT_UTF8)
+        if any(student.is_garbled for student in unmatched):
+            warnings.append(GARBLED_DOWNLOAD)
         if self.earlier_copy:
             warnings.append(
                 f"The earlier {self.path.name} differed, and is kept as {self.earlier_copy}."
