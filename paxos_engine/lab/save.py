@@ -22,7 +22,7 @@ from paxos_engine.progress import CHUNK, Progress
 from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin
-from paxos_engine.scenarios.parser import ScenarioError, parse_scenario
+from paxos_engine.scenarios.parser import ScenarioError, parse_scenario, read_scenario
 from paxos_engine.scenarios.runner import scenario_files, source_origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.simulation.cut import LabError
@@ -155,6 +155,14 @@ def _is_built_in(source: str) -> bool:
 def is_saved_branch(scenario: Scenario) -> bool:
     """Return whether a scenario still has the title or the question that `save_branch` gave it."""
     return scenario.title == _TITLE or scenario.question == _QUESTION
+
+
+def holds_other_work(path: Path) -> bool:
+    """Return whether there is a file at `path` that is not a saved branch."""
+    try:
+        return os.path.lexists(path) and not is_saved_branch(read_scenario(path, pipes=False))
+    except ScenarioError:
+        return True
 
 
 def _write(

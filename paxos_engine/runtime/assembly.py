@@ -41,7 +41,7 @@ from paxos_engine.runtime.writeoffs import WriteOffs
 from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.trace.decisions import DecisionDetector
-from paxos_engine.trace.recording.recorder import refuse_busy_recording
+from paxos_engine.trace.recording.recorder import refuse_busy_recording, refuse_other_file
 
 
 class Assembly:
@@ -64,6 +64,7 @@ class Assembly:
         everyone = [*self.acceptors, *self.leaders, CLIENT]  # leaders get the higher ports
         self.faults = FaultPlan(config.seed, nodes=everyone)
         self.faults.set_profile(config.profile)
+        record = _record_target(config)  # first, so that a refusal leaves no data directory
         _allow_open_files(config, runner)
         with contextlib.ExitStack() as undo:  # cleans up if construction fails
             network = UdpNetwork(everyone, config.base_port, runner)
@@ -71,7 +72,6 @@ class Assembly:
             self.ports = network.ports
             self.disks = Disks(config, protocol)
             undo.callback(self.disks.close)
-            record = None if config.record is None else AnchoredPath(config.record)
             machine = self._make_first_machine()  # it may call chdir
             self._protocol = replace(machine.install(protocol), run=run, room=network.capacity)
             # Last, so that an existing recording is overwritten only if the cluster can start.
@@ -329,6 +329,14 @@ class Assembly:
         if not keeps_up:
             self.submissions.report_blocked("the recorder or the checker is far behind")
         return keeps_up
+
+
+def _record_target(config: ClusterConfig) -> AnchoredPath | None:
+    """Return where to record, if anywhere. Raises RecorderError if another file is there."""
+    if config.record is None:
+        return None
+    refuse_other_file(config.record)
+    return AnchoredPath(config.record)
 
 
 def _allow_open_files(config: ClusterConfig, runner: Runner) -> None:

@@ -17,6 +17,7 @@ import msgspec
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.private_files import FOLDER_MODE, open_private
 from paxos_engine.tomlfile import read_text_file
 from paxos_tui.course.progress import Status, course_key, lesson_fingerprint
 from paxos_tui.prose import readable
@@ -116,7 +117,7 @@ class Roster:
     @contextmanager
     def locked(self) -> Iterator[None]:
         """Create the folder, and keep other servers out of it."""
-        self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        self.folder.mkdir(mode=FOLDER_MODE, parents=True, exist_ok=True)
         with (self.folder / "lock").open("a") as lock:
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -203,7 +204,7 @@ def _bare(code: str) -> str:
 def _write(path: Path, content: bytes) -> None:
     """Replace a file in one step. Only its owner may read it."""
     draft = path.with_name(f".{path.name}.new")
-    with open(draft, "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
+    with open(draft, "wb", opener=open_private) as file:
         file.write(content)
         file.flush()
         os.fsync(file.fileno())

@@ -81,14 +81,14 @@ def test_only_one_of_many_concurrent_writers_gets_the_file(path: Path, is_there:
     assert path.read_bytes() == b"mine"
 
 
-def test_a_link_stays_one_and_permissions_stay_as_they_are(path: Path) -> None:
+def test_a_link_stays_one_and_the_file_becomes_private(path: Path) -> None:
     path.chmod(0o640)
     link = path.with_name("link")
     link.symlink_to(path)
     write(link, b"new")
     assert link.is_symlink()
     assert path.read_bytes() == b"new"
-    assert path.stat().st_mode & 0o777 == 0o640
+    assert path.stat().st_mode & 0o777 == 0o600
 
 
 @needs_ordinary_user

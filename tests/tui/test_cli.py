@@ -87,7 +87,7 @@ def test_missing_commands_make_the_exit_code_one() -> None:
 
 def test_a_recording_replaces_one_of_before_as_the_help_says(tmp_path: Path) -> None:
     trace = tmp_path / "trace.jsonl"
-    trace.write_text("of before\n")
+    assert call("play", "S20", "--headless", "--record", str(trace)).returncode == 0
     assert call("run", "--commands", "1", "--record", str(trace)).returncode == 0
     assert read_trace(trace).header.command.startswith("paxos-tui run --commands 1")
     for command in ((), ("run",), ("play",), ("explore",)):
@@ -99,7 +99,8 @@ def test_a_recording_replaces_one_of_before_as_the_help_says(tmp_path: Path) -> 
 def test_a_cluster_that_cannot_start_leaves_a_recording_of_before(tmp_path: Path) -> None:
     trace = tmp_path / "trace.jsonl"
     data = tmp_path / "data"
-    trace.write_text("of before\n")
+    assert call("play", "S20", "--headless", "--record", str(trace)).returncode == 0
+    before = trace.read_bytes()
     with new_cluster(ClusterConfig(data_dir=data)):
         for cannot in (
             ("--data-dir", str(data)),
@@ -108,7 +109,7 @@ def test_a_cluster_that_cannot_start_leaves_a_recording_of_before(tmp_path: Path
             ("--fail", "Z7"),
         ):
             assert call("run", "--record", str(trace), *cannot).returncode == 2, cannot
-            assert trace.read_text() == "of before\n", cannot
+            assert trace.read_bytes() == before, cannot
 
 
 @pytest.mark.parametrize("ending", ["", ".gz", ".zst"])

@@ -1,4 +1,4 @@
-"""Creates a locked output file, replacing an existing one without disturbing its readers."""
+"""Creates the locked, private file of a recording, without disturbing readers of an earlier one."""
 
 from __future__ import annotations
 
@@ -7,8 +7,11 @@ import fcntl
 import os
 import stat
 import tempfile
+from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final
+
+from paxos_engine.private_files import FILE_MODE, tighten_open_file
 
 DESCRIPTOR_PATHS: Final = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/")
 """Path prefixes of files that are already open, perhaps for appending; never replaced."""
@@ -17,16 +20,16 @@ DESCRIPTOR_PATHS: Final = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/")
 def new_file(path: Path) -> BinaryIO:
     """Open an empty file at `path`, exclusively locked until it is closed.
 
-    An existing file is replaced, keeping its owner, its permissions and symbolic links to it. If
-    the directory allows no new file, the old one is truncated. Pipes and other special files are
-    opened as they are.
+    Only its owner can read it. An existing file is replaced, keeping symbolic links to it, and its
+    owner if we may. If the directory allows no new file, the old one is truncated. Pipes and other
+    special files are opened as they are.
 
     Raises:
         BlockingIOError: another writer holds the lock.
         OSError: the file cannot be written.
     """
     while True:
-        file = path.open("ab")
+        file = open(path, "ab", opener=partial(os.open, mode=FILE_MODE))  # noqa: SIM115 - returned
         if not _is_replaceable(file, path):
             return file
         try:
@@ -60,9 +63,14 @@ def close_file(file: BinaryIO) -> None:
         file.close()
 
 
+def names_descriptor(path: Path) -> bool:
+    """Return whether `path` names a file that is already open, which `new_file` appends to."""
+    return str(path.absolute()).startswith(DESCRIPTOR_PATHS)
+
+
 def _is_replaceable(file: BinaryIO, path: Path) -> bool:
     is_regular = stat.S_ISREG(os.fstat(file.fileno()).st_mode)
-    return is_regular and not str(path.absolute()).startswith(DESCRIPTOR_PATHS)
+    return is_regular and not names_descriptor(path)
 
 
 def _lock(file: BinaryIO) -> None:
@@ -83,25 +91,26 @@ def _is_still_at(path: Path, file: BinaryIO) -> bool:
 
 def _replace_or_truncate(old: BinaryIO, path: Path) -> BinaryIO:
     """Replace `old` with an empty file, or truncate it if that fails."""
-    if os.fstat(old.fileno()).st_size == 0:
-        return old
-    try:
-        new = _replace(old, path.resolve())
-    except OSError:
-        old.truncate(0)
-        return old
-    old.close()
-    return new
+    if os.fstat(old.fileno()).st_size:
+        try:
+            new = _replace(old, path.resolve())
+        except OSError:
+            old.truncate(0)
+        else:
+            old.close()
+            return new
+    tighten_open_file(old.fileno())
+    return old
 
 
 def _replace(old: BinaryIO, path: Path) -> BinaryIO:
-    """Atomically replace `old` with a locked, empty file of the same owner and mode."""
+    """Atomically replace `old` with a locked, empty and private file."""
     old_stat = os.fstat(old.fileno())
     descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
     new = open(descriptor, "ab")  # noqa: SIM115 - the caller closes it
     try:
-        os.fchown(descriptor, old_stat.st_uid, old_stat.st_gid)
-        os.fchmod(descriptor, stat.S_IMODE(old_stat.st_mode))
+        with contextlib.suppress(PermissionError):  # only root can give a file away
+            os.fchown(descriptor, old_stat.st_uid, old_stat.st_gid)
         _lock(new)
         os.replace(name, path)
     except OSError:

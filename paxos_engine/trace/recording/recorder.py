@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+import contextlib
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.caller import refuse_path, user_path, warn_caller
+from paxos_engine.caller import refuse_path, user_path
 from paxos_engine.roles.events import Entry, Header
 from paxos_engine.roles.history.machine import error_text
 from paxos_engine.runner import THREADS, Runner
@@ -16,6 +17,7 @@ from paxos_engine.trace.recording.files import compressor
 from paxos_engine.trace.recording.instance_index import InstanceIndex
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.newfile import check_unlocked, close_file, new_file
+from paxos_engine.trace.recording.overwriting import holds_other_data
 
 POLL_SECONDS: Final = 0.05
 
@@ -27,33 +29,49 @@ class RecorderError(OSError):
     """The recording cannot be written; the text names the file and the reason."""
 
 
-def refuse_busy_recording(path: Path) -> None:
-    """Raise RecorderError if another recording is being written to `path`."""
+@contextlib.contextmanager
+def _recorder_errors(path: Path | str) -> Iterator[None]:
+    """Turn an OSError into a one-line RecorderError about `path`."""
     try:
-        check_unlocked(path)
+        yield
     except OSError as error:
         raise RecorderError(f"cannot record to {path}: {error.strerror}") from error
+
+
+def refuse_busy_recording(path: Path) -> None:
+    """Raise RecorderError if another recording is being written to `path`."""
+    with _recorder_errors(path):
+        check_unlocked(path)
+
+
+def refuse_other_file(path: Path) -> None:
+    """Raise RecorderError if recording to `path` would destroy a file that is no recording."""
+    with _recorder_errors(path):
+        is_other = holds_other_data(path)
+    if is_other:
+        raise RecorderError(
+            f"cannot record to {path}: it exists and is not a recording, so give another name"
+        )
 
 
 class TraceWriter:
     """Appends entries to a trace file; readers see them as soon as `write` returns.
 
     Args:
-        path: the file. A name that ends in `.gz` or `.zst` compresses it. An existing one is
-            replaced by a new one, and stays intact for readers that have it open.
+        path: the file. A name that ends in `.gz` or `.zst` compresses it. An existing recording
+            is replaced by a new file, and stays intact for readers that have it open.
 
     Raises:
-        RecorderError: the file cannot be opened, or another recording is being written to it.
+        RecorderError: the file cannot be opened, is no recording, or is being written.
     """
 
     def __init__(self, path: Path) -> None:
         self._compress = compressor(path)
-        try:
+        refuse_other_file(path)
+        with _recorder_errors(path):
             if self._compress:
                 self._compress(b"")  # fails if this Python has no zstd
             self._file = new_file(path)
-        except OSError as error:
-            raise RecorderError(f"cannot record to {path}: {error.strerror}") from error
 
     def write(self, entries: Iterable[Entry]) -> list[int]:
         """Write entries as one block; return each line's uncompressed length in bytes.
@@ -80,24 +98,20 @@ def write_trace(path: Path | str, entries: Iterable[Entry]) -> None:
         entries: all entries, starting with the header.
 
     Raises:
-        RecorderError: the file cannot be opened or written.
+        RecorderError: the file cannot be written, or exists and is not a recording.
+        ValueError: the header is missing.
     """
     refuse_path(entries)
     entries = list(entries)  # before the file is replaced, because this may raise
     if not entries or not isinstance(entries[0].event, Header):
-        warn_caller(f"the entries do not begin with the header, so {path} will be unreadable")
+        raise ValueError("the entries do not begin with the header: keep the run's first entry")
     write_entries(path, entries)
 
 
 def write_entries(path: Path | str, entries: Iterable[Entry]) -> None:
     """Replace a file with `entries`, encoding each as it comes; raise RecorderError on failure."""
-    writer = TraceWriter(user_path(path))
-    try:
+    with contextlib.closing(TraceWriter(user_path(path))) as writer, _recorder_errors(path):
         writer.write(entries)
-    except OSError as error:
-        raise RecorderError(f"cannot record to {path}: {error.strerror}") from error
-    finally:
-        writer.close()
 
 
 class Recorder:

@@ -1,4 +1,4 @@
-"""No command writes over a file that it reads."""
+"""No command writes over a file that it reads, or records over another kind of file."""
 
 import errno
 import os
@@ -169,8 +169,24 @@ def test_overwriting_a_branch_beside_its_own_recording_writes_only_the_scenario(
     assert list(played[-len(lab.entries) :]) == lab.entries
 
 
-def test_any_other_file_is_replaced(branches):
-    for scenario, name in (("b.toml", "c.toml"), ("S20", "S20")):
+@pytest.mark.parametrize(
+    "command",
+    [
+        "play S20 --headless",
+        "play S20",
+        "run --commands 1 --data-dir new",
+        "--data-dir new",
+        "explore --runs 1",
+        "explore --exhaustive",
+        "explore --rule variant.py",
+    ],
+)
+def test_a_file_that_is_no_recording_is_spared(command):
+    assert_refused(f"{command} --record g.csv", "g.csv: it exists and is not a recording")
+
+
+def test_an_earlier_recording_is_replaced(branches):
+    for scenario, name in (("b.toml", "run.jsonl"), ("S20", "S20")):
         assert call("play", scenario, "--headless", "--record", name).returncode == 0
         assert b"paxos-tui-trace" in Path(name).read_bytes()
     marks = Path("class/marks.csv")
