@@ -70,9 +70,9 @@ def test_bad_sizes_are_refused_with_the_reason(arguments: str, reason: str) -> N
     assert reason in error
 
 
-@pytest.mark.parametrize(("first", "other", "version"), [((3, 1), (0, 0), 2), ((2, 2), (1, 3), 1)])
+@pytest.mark.parametrize(("first", "other"), [((3, 1), (0, 0)), ((2, 2), (1, 3))])
 def test_a_data_directory_keeps_its_sizes(
-    tmp_path: Path, first: tuple[int, int], other: tuple[int, int], version: int
+    tmp_path: Path, first: tuple[int, int], other: tuple[int, int]
 ) -> None:
     def increment(phase1: int, phase2: int) -> object:
         config = ClusterConfig(1, 3, data_dir=tmp_path, phase1=phase1, phase2=phase2)
@@ -83,8 +83,6 @@ def test_a_data_directory_keeps_its_sizes(
     with pytest.raises(StorageError, match=f"phase1={first[0]}, phase2={first[1]}"):
         increment(*other)
     assert increment(*first) == "2"
-    # Older versions know only format 1 and majorities.
-    assert json.loads((tmp_path / "cluster.json").read_text())["format"] == version
 
 
 @pytest.mark.parametrize(

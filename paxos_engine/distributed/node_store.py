@@ -50,10 +50,7 @@ _READ_ATTEMPTS: Final = 5
 """How often `inspect_running` reads the files, if they change meanwhile."""
 
 _NUMBERED: Final = " (with replaced disks, which need version 0.3.0)"
-"""Follows the cluster's id in a node.json with disk numbers.
-
-Earlier versions then refuse the file. Otherwise they would write it back without the numbers.
-"""
+"""Follows the cluster's id in a node.json with disk numbers that 0.3.0 to 1.6.9 wrote."""
 
 
 class NodeState(msgspec.Struct, omit_defaults=True):
@@ -516,8 +513,5 @@ class NodeStore:
                 self._device.sync_directory(directory.parent)
 
     def _write_state(self, state: NodeState) -> None:
-        if state.disks or state.superseded_by:
-            identity = state.identity | {"id": self._spec.id + _NUMBERED}
-            state = msgspec.structs.replace(state, identity=identity)
         with storage_errors(self._state_file):
             write_atomically(self._state_file, msgspec.json.encode(state), self._device)

@@ -13,6 +13,7 @@ import zmq
 
 from paxos_engine.distributed.address import Address, PortKind
 from paxos_engine.distributed.client_limits import ClientLimit
+from paxos_engine.distributed.control import GetSettings, GetStatus
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.spec import ClusterSpec, describe_difference
 from paxos_engine.distributed.transport import (
@@ -24,6 +25,8 @@ from paxos_engine.distributed.transport import (
     drain,
     is_readable,
 )
+from paxos_engine.distributed.versions import earlier_version, other_version
+from paxos_engine.wire.codec import VERSION
 
 T = TypeVar("T")
 
@@ -55,7 +58,7 @@ class WrongNode(RpcError):
 
 class _Request(msgspec.Struct, array_like=True):
     id: int
-    fingerprint: str
+    fingerprint: str  # and a slash and the version, so that even 1.x refuses before it acts
     node: str
     body: msgspec.Raw
     is_exempt: bool = False  # from the limit on the number of clients
@@ -69,6 +72,7 @@ class Response(msgspec.Struct, array_like=True):
     error: str = ""
     settings: dict[str, str] | None = None
     is_full: bool = False
+    version: int = 0
 
     def result(self, reply_type: type[T]) -> T:
         """Return the decoded reply; RpcError if the request was refused."""
@@ -117,7 +121,8 @@ class RpcServer:
             try:
                 request = msgspec.msgpack.decode(data, type=_Request)
                 caller = Caller(connection, request.id)
-                if (request.fingerprint, request.node) != (self._spec.fingerprint, self._node):
+                fingerprint, _, version = request.fingerprint.partition("/")
+                if (fingerprint, request.node) != (self._spec.fingerprint, self._node):
                     self._send(caller, None, "the cluster files differ", self._spec.settings)
                 elif self._limit and (
                     reason := self._limit.refusal(
@@ -125,6 +130,8 @@ class RpcServer:
                     )
                 ):
                     self._send(caller, None, reason, is_full=True)
+                elif version != str(VERSION) and not _asks_for_status(request):
+                    self._send(caller, None, other_version(self._node))
                 elif (reply := handle(caller, self._decoder.decode(request.body))) is not None:
                     self._send(caller, reply)
             except _DECODE_ERRORS:
@@ -160,15 +167,17 @@ class RpcServer:
         is_full: bool = False,
     ) -> None:
         body = msgspec.Raw(msgspec.msgpack.encode(reply))
-        response = msgspec.msgpack.encode(Response(caller.request, body, error, settings, is_full))
+        response = Response(caller.request, body, error, settings, is_full, VERSION)
+        data = msgspec.msgpack.encode(response)
         self.socket.send(caller.connection, _MORE_WITHOUT_WAITING)
-        self.socket.send(response)
+        self.socket.send(data)
 
 
 class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
     """A connection to one port of a node, for one thread at a time. It never resends.
 
-    With `at`, it dials that in place of the node's address in the cluster file.
+    With `at`, it dials that in place of the node's address in the cluster file. A node of another
+    version refuses every request, unless `any_version` is set. It then tells only its status.
     """
 
     def __init__(
@@ -179,8 +188,11 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
         port: PortKind = "control",
         *,
         at: Address | None = None,
+        any_version: bool = False,
     ) -> None:
         self.node = node
+        self._any_version = any_version
+        self._fingerprint = spec.fingerprint if any_version else f"{spec.fingerprint}/{VERSION}"
         self._spec = spec
         address = (at or spec.nodes[node]).for_port(port)
         local = None if at else spec.local_address(node, port)
@@ -211,7 +223,7 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
         """
         number = next(self._ids)
         body = msgspec.Raw(msgspec.msgpack.encode(request))
-        envelope = _Request(number, self._spec.fingerprint, self.node, body, is_exempt)
+        envelope = _Request(number, self._fingerprint, self.node, body, is_exempt)
         data = msgspec.msgpack.encode(envelope)
         return number if self._dialer.check() and self._dialer.send(data) else None
 
@@ -224,6 +236,9 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
         """
         for data in drain(self.socket, 1):
             response = _decode(data, Response)
+            if response.version < VERSION and not self._any_version:
+                response.error = earlier_version([self.node])
+                return response
             self._dialer.is_misdirected = response.settings is not None
             if response.settings is not None:
                 if not describe_difference(self._spec.settings, response.settings):
@@ -265,6 +280,14 @@ def files_differ(spec: ClusterSpec, node: str, settings: dict[str, str]) -> str:
         f"{node} runs with a different cluster.toml ({difference}): use the same file everywhere,"
         " and restart paxos-tui up after a change"
     )
+
+
+def _asks_for_status(request: _Request) -> bool:
+    try:
+        msgspec.msgpack.decode(request.body, type=GetStatus | GetSettings)
+    except msgspec.ValidationError:
+        return False
+    return True
 
 
 def _descriptor(frame: zmq.Frame) -> int:

@@ -20,6 +20,7 @@ from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.files import compressor
 from paxos_engine.trace.recording.instance_index import InstanceIndex
 from paxos_engine.trace.recording.recorder import Recorder
+from paxos_engine.trace.version import TRACE_VERSION
 
 MAX_BACKLOG: Final = 200_000
 """The backlog of the checker or recorder, in entries, at which new commands have to wait."""
@@ -122,6 +123,7 @@ def make_header(
         ports=ports,
         retain=config.retain,
         command=config.command,
+        version=TRACE_VERSION,
         level=config.trace_level.value,
         has_own_machine=machine != KEY_VALUE_STORE if machine else None,
     )

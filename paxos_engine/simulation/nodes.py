@@ -30,6 +30,7 @@ from paxos_engine.simulation.plan import PlannedFault
 from paxos_engine.simulation.variant_errors import describe_error
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.decisions import DecisionDetector
+from paxos_engine.trace.version import TRACE_VERSION
 from paxos_engine.wire.sim_transport import DeliverDatagram, SimTransport
 
 PERMANENT_FAULTS: Final = ("wipe", "bit flip", "old copy", "disk failure", "deafen")
@@ -172,6 +173,7 @@ class SimulatedNodes:
             command=command,
             ports=dict.fromkeys(self.nodes, 0),
             retain=config.retain,
+            version=TRACE_VERSION,
             variant_file=config.rules.name if isinstance(config.rules, Variant) else "",
             has_own_machine=_is_own_machine(config.rules.machine),
             **fields,

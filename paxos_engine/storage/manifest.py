@@ -18,8 +18,7 @@ from paxos_engine.storage.device import Device, write_atomically
 from paxos_engine.storage.disk import DamagedLog, StorageError
 
 FORMAT: Final = 3
-"""Format 2 adds quorum sizes, and format 3 disk numbers. Each is written only if it is needed:
-older versions then refuse the directory, which they would otherwise run by the wrong rules."""
+"""Format 2 adds quorum sizes, and format 3 disk numbers."""
 
 NAME: Final = "cluster.json"
 TEMP_NAME: Final = "cluster.json.new"
@@ -61,16 +60,14 @@ class Manifest:
     def pack(self) -> bytes:
         """Encode the manifest as JSON, with a checksum."""
         fields = {
-            "format": 1,
+            "format": FORMAT,
             "cluster": self.cluster,
             "state": self.state,
             "leaders": self.leaders,
             "acceptors": self.acceptors,
+            "quorums": self.quorum_sizes,
+            "disks": dict(self.disks),
         }
-        if set(self.quorum_sizes) != {majority(len(self.acceptors))}:
-            fields |= {"format": 2, "quorums": self.quorum_sizes}
-        if self.disks:
-            fields |= {"format": 3, "disks": dict(self.disks)}
         return json.dumps({**fields, "checksum": _checksum(fields)}, indent=2).encode()
 
 

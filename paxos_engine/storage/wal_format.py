@@ -32,7 +32,11 @@ from zlib import crc32
 
 from paxos_engine.storage.disk import DamagedLog, StorageError
 
-FORMAT_VERSION: Final = 1
+FORMAT_VERSION: Final = 2
+"""Format 2 may hold ordered sessions and exact commands, which 1.x would apply wrongly."""
+
+CLUSTER_PREFIX: Final = "v2:"
+"""Precedes the cluster's id in the header, because the salvage of 1.x ignores the format."""
 
 FILE_MAGIC: Final = b"PAXOSLOG"
 FRAME_MAGIC: Final = b"\xa5PXR"
@@ -72,17 +76,19 @@ class FileHeader:
         node: the node's id.
         mark: the number of records that the node had written before this file.
         checkpoint: the number of leading records that replace those earlier records.
+        version: the format of the file.
     """
 
     cluster: str
     node: str
     mark: int
     checkpoint: int
+    version: int = FORMAT_VERSION
 
     def pack(self) -> bytes:
         """Return the header as bytes."""
         fields = {
-            "cluster": self.cluster,
+            "cluster": CLUSTER_PREFIX + self.cluster,
             "node": self.node,
             "mark": self.mark,
             "checkpoint": self.checkpoint,
@@ -207,7 +213,8 @@ def read_header(data: bytes, path: str) -> tuple[FileHeader, int]:
     if len(body) < length or crc32(body) != crc:
         raise DamagedLog(f"{path} is damaged in its header at offset {_FILE.size}")
     fields: dict[str, Any] = json.loads(body)
-    return FileHeader(**fields), end
+    fields["cluster"] = fields["cluster"].removeprefix(CLUSTER_PREFIX)
+    return FileHeader(**fields, version=version), end
 
 
 def read_log(data: bytes, path: str, *, accept_damaged_tail: bool = False) -> LogContents:

@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.wal_format import (
+    CLUSTER_PREFIX,
     END_MARK,
     FILE_PREFIX_BYTES,
     FRAME_HEADER_BYTES,
@@ -69,8 +70,8 @@ def salvage_log(data: bytes, cluster: str) -> SalvagedLog:
     except StorageError:
         offset = max(0, data.find(FRAME_MAGIC))
         log.is_anonymous = not _header_begins_with(data, _CLUSTER_KEY)
-        own_name = json.dumps({"cluster": cluster}).encode().removesuffix(b"}")
-        log.is_foreign = not (log.is_anonymous or _header_begins_with(data, own_name))
+        is_own = _names_cluster(data, CLUSTER_PREFIX + cluster) or _names_cluster(data, cluster)
+        log.is_foreign = not (log.is_anonymous or is_own)
     if log.is_foreign:
         return log
     first = _read_chain(data, offset, number=1)
@@ -87,6 +88,10 @@ def salvage_log(data: bytes, cluster: str) -> SalvagedLog:
     if rest := len(data[read_up_to:].rstrip(b"\0")):
         log.unread.append(Unread(read_up_to, rest))
     return log
+
+
+def _names_cluster(data: bytes, name: str) -> bool:
+    return _header_begins_with(data, json.dumps({"cluster": name}).encode().removesuffix(b"}"))
 
 
 def _header_begins_with(data: bytes, expected: bytes) -> bool:

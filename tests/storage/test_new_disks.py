@@ -27,7 +27,7 @@ def replace_disk(data: DataDir, node: str = "A1") -> int:
     return number
 
 
-def test_the_manifest_changes_its_format_only_once_a_disk_is_replaced(path: Path) -> None:
+def test_the_manifest_changes_only_once_a_disk_is_replaced(path: Path) -> None:
     before = (path / "cluster.json").read_bytes()
     with closing(open_dir(path)) as data:
         assert (path / "cluster.json").read_bytes() == before
@@ -35,7 +35,7 @@ def test_the_manifest_changes_its_format_only_once_a_disk_is_replaced(path: Path
     with closing(open_dir(path)) as data:
         assert replace_disk(data) == 3
     fields = json.loads((path / "cluster.json").read_text())
-    assert (json.loads(before)["format"], fields["format"], fields["disks"]) == (1, 3, {"A1": 3})
+    assert (json.loads(before)["disks"], fields["disks"]) == ({}, {"A1": 3})
 
 
 def test_an_old_copy_of_a_replaced_disk_is_refused_and_removes_no_log(path: Path) -> None:

@@ -18,7 +18,9 @@ from paxos_engine.roles.values import MAX_BATCH, MAX_COMMAND_BYTES, MAX_INSTANCE
 from paxos_engine.runtime.subscription import ChosenCommand, StateReached
 from paxos_engine.storage.disk import StorageError
 
-VERSION: Final = 1
+VERSION: Final = 2
+"""Format 2 may hold exact commands of the store, which 1.x would take for plain values."""
+
 MAGIC: Final = b"paxos-tui backup "
 
 CLUSTER: Final = b"C"
@@ -28,7 +30,7 @@ BYTES: Final = b"B"
 END: Final = b"E"
 
 _NO_QUORUM: Final = b"# without a quorum\n"
-"""Begins the cluster file in a backup that no quorum confirmed. Version 0.4.0 sees a comment."""
+"""Begins the cluster file in a backup that no quorum confirmed."""
 
 _MAX_LENGTHS: Final = {
     CLUSTER: MAX_FILE_BYTES,
@@ -183,7 +185,7 @@ class _Reader:
             raise self._error("is damaged: its first line names no version")
         if int(version) > VERSION:
             raise self._error(
-                f"has format {int(version)}, and this version reads only format {VERSION}:"
+                f"has format {int(version)}, and this version reads up to format {VERSION}:"
                 " upgrade paxos-tui"
             )
 

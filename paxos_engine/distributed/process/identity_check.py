@@ -69,7 +69,9 @@ class IdentityCheck:
             if endpoint is not None:
                 # Without a free descriptor, the check waits for its next turn.
                 with contextlib.suppress(zmq.ZMQError):
-                    self._client = RpcClient(self._spec, self._key, self._peer, at=endpoint)
+                    self._client = RpcClient(
+                        self._spec, self._key, self._peer, at=endpoint, any_version=True
+                    )
         if self._client is not None:
             self._ask(self._client)
 

@@ -18,7 +18,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Refused
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.wire.codec import MAX_DATAGRAM, Codec
+from paxos_engine.wire.codec import MAX_DATAGRAM, VERSION, Codec
 from paxos_engine.wire.fields import WireError
 from paxos_engine.wire.injector import FaultInjector
 from paxos_engine.wire.sender import PublishEvent, Sender
@@ -29,7 +29,7 @@ MAX_PEER_MESSAGE_BYTES: Final = MAX_HEADER_BYTES + MAX_DATAGRAM + 64
 _PAUSE_NOTICE: Final = b"\0pause "
 """Begins a frame without disk ids or a datagram. A 1 or 0 and the sender's name follow."""
 
-_BEACON: Final = b"\0primary "
+_BEACON: Final = b"\0primary %d " % VERSION
 """Starts the frame in which a primary announces itself. No datagram starts with a zero."""
 
 
@@ -188,7 +188,7 @@ class ZmqPump(Sender):
         try:
             envelopes = self._codec.decode(data, self.name)
         except WireError as error:
-            raise WireError(f"{error}; compare cluster.toml") from error
+            raise WireError(f"{error}; compare cluster.toml and the versions") from error
         if envelopes:
             if (sender := envelopes[0].sender) not in self._peers:
                 raise WireError(f"{sender!r} is not a peer of {self.name}")

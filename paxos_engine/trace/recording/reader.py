@@ -31,11 +31,10 @@ from paxos_engine.trace.recording.line_decoder import (
 )
 from paxos_engine.trace.recording.plain.advice import MAX_LINES_SEARCHED, advise
 from paxos_engine.trace.recording.plain.lines import PlainLocation, has_header_or_seq, is_plain_log
+from paxos_engine.trace.version import TRACE_VERSION
 from paxos_engine.trace.wording import counted
 
 FORMAT: Final = "paxos-tui-trace"
-
-VERSION: Final = 1
 
 RECORDED_LEVELS: Final = (TraceLevel.EVERYTHING, TraceLevel.PROTOCOL)
 
@@ -428,8 +427,8 @@ def _validate_header(event: Event | None) -> Header:
         raise TraceFormatError(NO_HEADER)
     if event.format != FORMAT:
         raise TraceFormatError(f"its format is {event.format!r:.60}, not {FORMAT!r}")
-    if event.version > VERSION:
-        raise TraceFormatError(f"version {event.version} is newer than {VERSION}: update")
+    if event.version > TRACE_VERSION:
+        raise TraceFormatError(f"version {event.version} is newer than {TRACE_VERSION}: update")
     if event.level not in RECORDED_LEVELS:
         known = " or ".join(RECORDED_LEVELS)
         raise TraceFormatError(f"its level is {event.level!r:.60}, not {known}")

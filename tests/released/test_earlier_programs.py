@@ -1,0 +1,46 @@
+"""What this version stores has the marks at which 1.x refuses it."""
+
+from __future__ import annotations
+
+import json
+
+from paxos_engine import ClusterConfig, read_trace
+from paxos_engine.simulation import record_run
+from paxos_engine.storage.manifest import read_manifest
+from paxos_engine.storage.wal_format import FILE_MAGIC
+from paxos_engine.storage.wal_salvage import salvage_log
+from tests.released.stored import each_release_with, extract
+from tests.released.write import SHAPE
+from tests.runtime.driving import new_cluster
+
+
+@each_release_with("data.tar.xz")
+def test_a_start_marks_every_log_of_an_old_directory(release, tmp_path):
+    extract(release / "data.tar.xz", tmp_path)
+    directory = tmp_path / "stopped"
+    cluster_id = read_manifest(directory).cluster
+    with new_cluster(ClusterConfig(**SHAPE, data_dir=directory)):
+        pass
+    logs = [path.read_bytes() for path in directory.glob("*/log-*")]
+    assert len(logs) == sum(SHAPE.values())
+    for data in logs:
+        assert data.startswith(FILE_MAGIC + b"\x02\x00")
+        assert json.dumps(cluster_id).encode() not in data  # the salvage of 1.x looks for that
+
+
+@each_release_with("data.tar.xz")
+def test_an_old_log_with_a_damaged_header_is_still_salvaged(release, tmp_path):
+    extract(release / "data.tar.xz", tmp_path)
+    cluster_id = read_manifest(tmp_path / "stopped").cluster
+    data = next(tmp_path.glob("stopped/A1/log-*")).read_bytes()
+    salvaged = salvage_log(b"?" + data[1:], cluster_id)
+    assert salvaged.bodies == salvage_log(data, cluster_id).bodies != []
+
+
+def test_recordings_have_a_version_that_1_x_refuses(tmp_path):
+    record_run(5, tmp_path / "simulated.jsonl")
+    with new_cluster(ClusterConfig(**SHAPE, record=tmp_path / "live.jsonl")):
+        pass
+    for name in ("simulated.jsonl", "live.jsonl"):
+        header, *_ = read_trace(tmp_path / name)
+        assert header.event.version == 2
