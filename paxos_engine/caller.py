@@ -52,9 +52,9 @@ def refuse_path(entries: object) -> None:
 
 
 def check_instance(instance: int) -> None:
-    """Warn of an instance that cannot exist."""
+    """Raise ValueError for an instance that cannot exist."""
     if instance < 1:
-        warn_caller(f"there is no instance {instance}: instances begin at 1")
+        raise ValueError(f"there is no instance {instance}: instances begin at 1")
 
 
 def user_path(path: str | os.PathLike[str], warn: Callable[[str], None] = warn_caller) -> Path:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from paxos_engine.caller import user_path, warn_caller
+from paxos_engine.caller import user_path
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.past import Past
@@ -466,8 +466,7 @@ class Lab:
         Returns:
             The positions of the moves that were impossible, and were skipped.
         """
-        if moves and isinstance(moves, str):
-            warn_caller(f"moves is one text, whose letters are no moves: write [{moves!r}]")
+        _refuse_text(moves)
         skipped = []
         for position, move in enumerate(moves):
             try:
@@ -508,8 +507,7 @@ class Lab:
 
     def go_to(self, moves: Iterable[str]) -> None:
         """Go to the moment that `moves` reach from the lab's start."""
-        if moves and isinstance(moves, str):
-            raise LabError(f"moves is one text, whose letters are no moves: write [{moves!r}]")
+        _refuse_text(moves)
         before = self.moves
         try:
             self._branches.seek(tuple(moves))
@@ -600,3 +598,8 @@ def _load(file: str) -> RuleSet:
         return load_variant(file)
     except VariantError as error:
         raise LabError(str(error)) from error
+
+
+def _refuse_text(moves: Iterable[str]) -> None:
+    if moves and isinstance(moves, str):
+        raise LabError(f"moves is one text, whose letters are no moves: write [{moves!r}]")

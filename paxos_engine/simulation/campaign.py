@@ -22,7 +22,6 @@ from concurrent.futures import (
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from paxos_engine.caller import warn_caller
 from paxos_engine.checks.linearizability import OtherMachine
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.variant import Variant
@@ -199,7 +198,7 @@ def play_seeds(
     Raises:
         ValueError: `rules` has a state machine that answers unlike the key-value store.
     """
-    _warn_of_mistakes(rules, quorums)
+    _refuse_mistakes(rules, quorums)
     tally = Tally()
     for seed in seeds:
         if stopping.is_set():
@@ -248,9 +247,9 @@ def play_campaign(
     Raises:
         CampaignBroken: the executor failed.
     """
-    _warn_of_mistakes(rules, quorums)
+    _refuse_mistakes(rules, quorums)
     if workers < 1:
-        warn_caller(f"workers is {workers}, so nothing is played: give 1 or more")
+        raise ValueError(f"workers is {workers}: give 1 or more")
     tally = Tally()
     batches = seed_batches(seeds)
     in_flight: set[Future[Tally]] = set()
@@ -279,12 +278,12 @@ def play_campaign(
     return tally
 
 
-def _warn_of_mistakes(rules: object, quorums: object) -> None:
-    """Warn of arguments with which every run fails, as if it had found a bug."""
+def _refuse_mistakes(rules: object, quorums: object) -> None:
+    """Raise TypeError for arguments with which every run fails, as if it had found a bug."""
     if not isinstance(rules, Rules):
-        warn_caller(f"rules is {rules!r:.40}: give Rules, such as WRONG_RULES[name].rules")
+        raise TypeError(f"rules is {rules!r:.40}: give Rules, such as WRONG_RULES[name].rules")
     if not isinstance(quorums, Quorums | None):
-        warn_caller(f"quorums is {quorums!r:.40}: give ClusterConfig(...).shape.quorums")
+        raise TypeError(f"quorums is {quorums!r:.40}: give ClusterConfig(...).shape.quorums")
 
 
 def _has_failed(future: Future[Tally]) -> bool:

@@ -44,6 +44,11 @@ def _of_node(evidence: Evidence, name: str) -> Explanation | None:
     return explain_node(evidence, name) if node is not None and node.role != "client" else None
 
 
+def _of_instance(evidence: Evidence, instance: int) -> Explanation | None:
+    # Another program's log, or a variant, may name an instance that cannot exist.
+    return explain_instance(evidence, instance) if instance >= 1 else None
+
+
 def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
     match entry.event:
         case ev.Sent(_, to, body):
@@ -51,7 +56,7 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
         case ev.Rejected(instance, number, promised):
             return explain_nack(evidence, entry, instance, number, promised)
         case ev.Prepared(_, first, last) | ev.Promised(_, first, last) if last is not None:
-            return explain_instance(evidence, first)
+            return _of_instance(evidence, first)
         case (
             ev.Prepared(number)
             | ev.Promised(number)
@@ -82,7 +87,7 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             lines = because("what broke", text=text or rule)._replace(events=shown)
             return Explanation(because("rule broken", [entry], rule=rule), (lines,))
     about = instance_of(entry)
-    return explain_instance(evidence, about) if about is not None else None
+    return _of_instance(evidence, about) if about is not None else None
 
 
 def _of_message(
@@ -110,7 +115,7 @@ def _of_message(
 def _of_contents(evidence: Evidence, body: msg.Message) -> Explanation | None:
     match body:
         case msg.Prepare(_, first, last) | msg.Promise(_, first, last) if last is not None:
-            return explain_instance(evidence, first)
+            return _of_instance(evidence, first)
         case msg.Prepare(number) | msg.Promise(number):
             return explain_takeover(evidence, number)
         case msg.Request() | msg.Requests():
@@ -121,7 +126,7 @@ def _of_contents(evidence: Evidence, body: msg.Message) -> Explanation | None:
         case msg.Replies(replies=replies):
             return explain_command(evidence, replies[0].client, replies[0].sequence)
         case msg.Accept(instance=instance):
-            return explain_instance(evidence, instance)
+            return _of_instance(evidence, instance)
         case msg.Accepts(first=first, values=values):
             return _of_several(evidence, [(first, first + len(values) - 1)])
         case msg.Accepted(intervals=intervals) | msg.Decision(intervals=intervals):
@@ -129,13 +134,13 @@ def _of_contents(evidence: Evidence, body: msg.Message) -> Explanation | None:
     return None
 
 
-def _of_several(evidence: Evidence, intervals: Sequence[tuple[int, int]]) -> Explanation:
+def _of_several(evidence: Evidence, intervals: Sequence[tuple[int, int]]) -> Explanation | None:
     """Explain the instance that has two chosen values, or else the last one."""
     instances = (
         at for low, high in intervals for at in range(low, high + 1)[:MAX_INSTANCES_SCANNED]
     )
     disputed = (at for at in instances if len(evidence.view.chosen_values(at)) > 1)
-    return explain_instance(evidence, next(disputed, intervals[-1][1]))
+    return _of_instance(evidence, next(disputed, intervals[-1][1]))
 
 
 def _redirect(

@@ -168,7 +168,7 @@ class ExplainHandler(Handler):
             self._seek.read(self._event(line.sent_seq))
         elif line.run is not None and line.run.size > 1:
             self._run(node, line.run)
-        elif line.run is not None:
+        elif line.run is not None and line.run.first >= 1:  # another program may count from 0
             self._seek.read(self._instance(line.run.first, node))
         elif line.gap:
             self._seek.read(self._instance(line.gap))
