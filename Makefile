@@ -26,7 +26,7 @@ ifneq ($(CA_FILE),)
 export NODE_EXTRA_CA_CERTS := $(CA_FILE)
 endif
 
-.PHONY: run quick test test-slow test-all pytest lint lint-python lint-js format soak mutants
+.PHONY: run test test-slow test-all pytest lint lint-python lint-js format soak mutants
 .PHONY: setup bytecode bench site model picture reference snapshots clean
 .DEFAULT_GOAL := run
 
@@ -42,9 +42,6 @@ $(NODE_MODULES): package.json package-lock.json
 
 run: $(if $(filter serve,$(firstword $(ARGS))),setup-web,setup)
 	$(BIN)/paxos-tui $(ARGS)
-
-quick: setup-test
-	@$(BIN)/python -m tests.quick $(ARGS)
 
 # The set-up and the linters use only one core each. So what needs no .venv runs beside the set-up,
 # and the linters of Python run beside the tests.

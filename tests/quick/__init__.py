@@ -1,1 +1,0 @@
-"""`make quick`: lints and tests what the uncommitted changes can affect."""
