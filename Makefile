@@ -10,11 +10,16 @@ PORT ?= 8000
 # tests/workers.py counts the cores that may be used.
 JOBS ?= auto
 
-RUN_PYTHON = python=$$(bash scripts/find-python $(VENV) $(PYTHON)) && "$$python"
+FIND_PYTHON = python=$$(bash scripts/find-python $(VENV) $(PYTHON))
+RUN_PYTHON = $(FIND_PYTHON) && "$$python"
+
+# The name depends on the checkout's path, so that a moved or copied checkout is installed again.
+STAMP := $(VENV)/.installed-$(firstword $(shell pwd -P | cksum))
+UNFINISHED := $(VENV)/.unfinished
 
 # What a newer Python deprecates is no fault of whoever runs the tests. CI sets STRICT_WARNINGS.
 WARNINGS = $(if $(STRICT_WARNINGS),,-W default::DeprecationWarning -W default::PendingDeprecationWarning)
-PYTEST = $(BIN)/pytest -n $(JOBS) --dist worksteal --durations 5 $(WARNINGS)
+PYTEST = $(BIN)/python -m pytest -n $(JOBS) --dist worksteal --durations 5 $(WARNINGS)
 
 HAS_NODE := $(shell bash tests/javascript/has-node && echo yes)
 HAS_LINTERS = $(if $(HAS_NODE),test -f $(NODE_MODULES),false)
@@ -27,15 +32,40 @@ export NODE_EXTRA_CA_CERTS := $(CA_FILE)
 endif
 
 .PHONY: run test test-slow test-all pytest lint lint-python lint-js format soak mutants
-.PHONY: setup bytecode bench site model picture reference snapshots clean
+.PHONY: venv setup bytecode bench site model picture reference snapshots clean
 .DEFAULT_GOAL := run
 
-setup:
-	@$(RUN_PYTHON) -E -m scripts.setup_venv $(VENV)
+venv:
+	@$(FIND_PYTHON) && \
+	if [ -L $(BIN)/python ] && [ "$$($(BIN)/python -V 2>&1)" != "$$("$$python" -V)" ]; then \
+	  echo "$(VENV) does not run $$("$$python" -V): delete it, or name another with VENV=" >&2; \
+	  exit 1; \
+	elif [ ! -f $(BIN)/activate ] || [ ! -f $(BIN)/pip ]; then \
+	  "$$python" -m venv $(VENV); \
+	fi
+
+# pip takes a package whose installation was interrupted for installed.
+define install
+@echo "Setting up $(VENV) for $(2)"
+@again=$$(test -f $(UNFINISHED) && echo --ignore-installed); touch $(UNFINISHED); \
+  PIP_CONSTRAINT=constraints.txt $(BIN)/python -m pip install $$again \
+  --quiet --disable-pip-version-check --no-user $(1)
+@rm $(UNFINISHED) && touch $(STAMP) $@
+endef
+
+$(STAMP): pyproject.toml constraints.txt | venv
+	$(call install,--editable .,the program)
+
+# The tests compile the few modules that they import.
+.PRECIOUS: $(STAMP)-%
+$(STAMP)-%: pyproject.toml constraints.txt | venv
+	$(call install,$(if $(filter test,$*),--no-compile) --editable '.[$*]',the extra $*)
+
+setup: $(STAMP)
 
 # The program with an extra, such as setup-test.
-setup-%:
-	@$(RUN_PYTHON) -E -m scripts.setup_venv $(VENV) $*
+setup-%: $(STAMP)-% venv
+	@:
 
 $(NODE_MODULES): package.json package-lock.json
 	@bash tests/javascript/install $@
@@ -69,7 +99,7 @@ lint: lint-python lint-js
 lint-python: setup-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
-	$(BIN)/mypy
+	$(BIN)/python -m mypy
 
 lint-js: $(if $(HAS_NODE),$(NODE_MODULES))
 	@if $(HAS_LINTERS); then npm run --silent lint; fi
@@ -81,7 +111,7 @@ format: setup-test $(if $(HAS_NODE),$(NODE_MODULES))
 	$(LEFT_OUT)
 
 soak: setup-dev
-	$(BIN)/pytest -n $(JOBS) -m 'soak or hypothesis' --hypothesis-profile many --timeout 3600 $(ARGS)
+	$(BIN)/python -m pytest -n $(JOBS) -m 'soak or hypothesis' --hypothesis-profile many --timeout 3600 $(ARGS)
 
 mutants: setup-dev setup-mutants
 	PYTHONHASHSEED=0 $(BIN)/python -m tests.mutants $(ARGS)
@@ -112,6 +142,6 @@ reference: setup-test
 	$(BIN)/python -m docs.tools.reference
 
 clean:
-	@if [ -f "$(VENV)/pyvenv.cfg" ]; then $(RUN_PYTHON) -E -m scripts.setup_venv --remove "$(VENV)"; fi
+	if [ -f .venv/pyvenv.cfg ]; then rm -rf .venv; fi
 	rm -rf node_modules build dist .mypy_cache .pytest_cache .ruff_cache .hypothesis snapshot_report.html
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -162,7 +162,7 @@ def test_ci_asks_for_strict_warnings(machine):
 def test_a_deprecation_fails_only_with_strict_warnings(tmp_path, warning, strict, outcome):
     file = tmp_path / "test_warning.py"
     file.write_text(f"import warnings\ndef test_it(): warnings.warn('old', {warning})")
-    command = ["make", "pytest", "JOBS=0", "RUN_PYTHON=:", f"STRICT_WARNINGS={strict}"]
+    command = ["make", "pytest", "JOBS=0", "--old-file=setup-test", f"STRICT_WARNINGS={strict}"]
     command += [f"BIN='{Path(sys.executable).parent}'"]
     command += [f"ARGS=-c pyproject.toml -p no:cacheprovider '{file}'"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
@@ -220,8 +220,10 @@ def make_lint(machine, folder, **variables):
     for name in ("package.json", "package-lock.json"):
         (folder / name).touch()
     (folder / "node_modules").mkdir()
-    machine.install(ruff="", mypy="")
-    return machine.run(shutil.which("make"), "lint", "BIN=bin", "RUN_PYTHON=:", **variables)
+    machine.install(ruff="")
+    return machine.run(
+        shutil.which("make"), "lint", "BIN=bin", "--old-file=setup-test", **variables
+    )
 
 
 @pytest.mark.parametrize("is_node_too_old", [False, True])

@@ -1,1 +1,0 @@
-"""What the Makefile runs before the program is installed."""
