@@ -6,7 +6,6 @@ import itertools
 import json
 import os
 import shlex
-import shutil
 import signal
 import sys
 from collections.abc import Sequence
@@ -16,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
+from paxos_engine.private_files import write_private
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import UserPath, refuse_overwriting
@@ -43,6 +43,7 @@ class _ClassOptions:
     column: str | None = None
     points: str | None = None
     keep_marks: bool = False
+    replace_marks: bool = False
     no_layout: bool = False
     time_limit: float | None = None
     jobs: int | None = None
@@ -91,7 +92,8 @@ class _ClassOptions:
 @click.option(
     "--points", metavar="NUMBER", help="The points for level 6; by default, the gradebook's."
 )
-@click.option("--keep-marks", is_flag=True, help="Fill only the empty cells of the gradebook.")
+@click.option("--keep-marks", is_flag=True, help="Fill only empty cells, which is the default.")
+@click.option("--replace-marks", is_flag=True, help="Replace the marks that the gradebook has.")
 @click.option(
     "--no-layout",
     is_flag=True,
@@ -227,28 +229,27 @@ def _grade_class(
         if report.rows and not as_json and table != STDOUT:
             click.echo("\n".join(report.lines()))
         raise
-    data = report.as_data()
+    gradebook_data = {}
     gradebook_lines = []
     try:  # the files come first, so that a reader such as `head` cannot cost the marks
-        if table is not None and table != STDOUT:
-            _write(table, report.as_csv())
+        if table and table != STDOUT and (earlier := _write_marks(table, report.as_csv())):
+            submissions.warnings.append(f"The earlier {table} differed, and is kept as {earlier}.")
         if gradebook and options.gradebook:
-            transfer = transfer_marks(report.rows, gradebook, keep_marks=options.keep_marks)
+            transfer = transfer_marks(report.rows, gradebook, replace_marks=options.replace_marks)
             copy = _marked_copy(options.gradebook)
-            contents = transfer.gradebook.filled(transfer.scores)
-            filled = GradebookReport(copy, transfer, _keep_earlier_copy(copy, contents))
-            _write(copy, contents)
-            data["gradebook"] = filled.as_data()
+            earlier = _write_marks(copy, gradebook.filled(transfer.scores))
+            filled = GradebookReport(copy, transfer, earlier)
+            gradebook_data = {"gradebook": filled.as_data()}
             gradebook_lines = ["", *filled.lines()]
     finally:
         if table == STDOUT:
             click.echo(report.as_csv().decode(), nl=False)
             for line in [*report.exercise_warnings(), *gradebook_lines]:
                 click.echo(line, err=True)
+        elif as_json:
+            click.echo(json.dumps(report.as_data() | gradebook_data))
         else:
-            click.echo(
-                json.dumps(data) if as_json else "\n".join([*report.lines(), *gradebook_lines])
-            )
+            click.echo("\n".join([*report.lines(), *gradebook_lines]))
     sys.exit(report.exit_code)
 
 
@@ -261,8 +262,10 @@ def _check_options(options: _ClassOptions, as_json: bool) -> None:
         _check_table(options.table)
     if options.gradebook is None and (options.column, options.points) != (None, None):
         fail("--column and --points need --gradebook")
-    if options.gradebook is None and options.keep_marks:
-        fail("--keep-marks needs --gradebook")
+    if options.keep_marks and options.replace_marks:
+        fail("choose one of --keep-marks and --replace-marks")
+    if options.gradebook is None and (options.keep_marks or options.replace_marks):
+        fail(f"--{'keep' if options.keep_marks else 'replace'}-marks needs --gradebook")
 
 
 def _read_gradebook(options: _ClassOptions) -> Gradebook | None:
@@ -292,29 +295,35 @@ def _marked_copy(gradebook: Path) -> Path:
     return gradebook.with_name(f"{gradebook.stem}-marked.csv")
 
 
+def _write_marks(path: Path, contents: bytes) -> Path | None:
+    """Write a file that only its owner can read. Return where an earlier one is kept, if one is."""
+    from paxos_tui.text import visible
+
+    kept = _keep_earlier_copy(path, contents)
+    try:
+        write_private(path, contents)
+    except OSError as error:
+        where = f"; the earlier file is kept as {kept}" if kept else ""
+        fail(visible(f"cannot write {path}: {error.strerror or error}{where}", full=True))
+    return kept
+
+
 def _keep_earlier_copy(path: Path, contents: bytes) -> Path | None:
     """Copy a file with other contents to a free name, since marks may have been typed into it."""
     from paxos_tui.text import visible
 
-    names = (path.with_stem(f"{path.stem}-old-{number}") for number in itertools.count(1))
     try:
-        if not path.is_file() or path.read_bytes() == contents:
+        earlier = path.read_bytes() if path.is_file() else b""
+        if earlier in (b"", contents):
             return None
+        file = path.resolve() if path.is_symlink() else path  # such as /dev/stdout
+        names = (file.with_stem(f"{file.stem}-old-{number}") for number in itertools.count(1))
         kept = next(name for name in names if not os.path.lexists(name))
-        shutil.copy2(path, kept)
+        write_private(kept, earlier)
     except OSError as error:
         problem = f"cannot keep a copy of {path}, so it is unchanged: {error.strerror or error}"
         fail(visible(problem, full=True))
     return kept
-
-
-def _write(path: Path, data: bytes) -> None:
-    from paxos_tui.text import visible
-
-    try:
-        path.write_bytes(data)
-    except OSError as error:
-        fail(visible(f"cannot write {path}: {error.strerror or error}", full=True))
 
 
 def _check_table(table: Path) -> None:
@@ -328,6 +337,9 @@ def _check_table(table: Path) -> None:
         fail(f"cannot write {name}: its folder does not exist")
     if not os.access(table if os.path.exists(table) else table.parent, os.W_OK):
         fail(f"cannot write {name}: permission denied")
+    has_contents = os.path.isfile(table) and os.path.getsize(table) > 0
+    if has_contents and not os.access(table.resolve().parent, os.W_OK):
+        fail(f"cannot keep a copy of {name} in its folder: name a file in another folder")
 
 
 def _write_skeleton(file: Path, *, is_log: bool) -> None:

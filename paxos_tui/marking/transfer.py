@@ -72,11 +72,11 @@ class Transfer:
 
 
 def transfer_marks(
-    results: Sequence[Result], gradebook: Gradebook, *, keep_marks: bool = False
+    results: Sequence[Result], gradebook: Gradebook, *, replace_marks: bool = False
 ) -> Transfer:
     """Return the marks to enter. A mark that is in doubt, or whose owner is, stays out.
 
-    With `keep_marks`, only empty cells are filled.
+    Without `replace_marks`, only empty cells are filled.
     """
     students = [result.submission.student for result in results]
     matches = match_students(students, gradebook)
@@ -96,14 +96,14 @@ def transfer_marks(
             if match.is_by_name:
                 transfer.by_name.append(student)
             for enrolled in match.rows:
-                _enter(transfer, result, enrolled, keep_marks=keep_marks)
+                _enter(transfer, result, enrolled, replace_marks=replace_marks)
     for notice in transfer.left_out:
         matched_rows.update(candidate.row for candidate in notice.candidates)
     transfer.only_in_gradebook = [student for student in roster if student.row not in matched_rows]
     return transfer
 
 
-def _enter(transfer: Transfer, result: Result, student: Enrolled, *, keep_marks: bool) -> None:
+def _enter(transfer: Transfer, result: Result, student: Enrolled, *, replace_marks: bool) -> None:
     old = transfer.gradebook.cell(student)
     has_mark = old not in _EMPTY
     if old.casefold() in _EXEMPT:
@@ -116,9 +116,9 @@ def _enter(transfer: Transfer, result: Result, student: Enrolled, *, keep_marks:
         return
     new = transfer.gradebook.score(result.mark.level)
     if has_mark and parse_number(old) != parse_number(new):
-        differences = transfer.kept if keep_marks else transfer.replaced
+        differences = transfer.replaced if replace_marks else transfer.kept
         differences.append(Difference(student, old, new))
-    if has_mark and keep_marks:
+    if has_mark and not replace_marks:
         return
     transfer.scores[student.row] = new
     if result.mark.skeleton_of:

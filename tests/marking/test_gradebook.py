@@ -81,7 +81,7 @@ def _names(students):
 def test_canvas_matches_by_id_and_lists_the_rest(tmp_path):
     ids = ["102", "999", "104", "101"]
     students = [("ngjo", number, "Canvas") for number in ids]
-    column, data, _ = _fill(_read(tmp_path, CANVAS, "paxos"), students)
+    column, data, _ = _fill(_read(tmp_path, CANVAS, "paxos"), students, replace_marks=True)
     assert column == ["6.67", "1.67", "", "EX"]
     (unknown,) = data["only_in_download"]
     assert unknown["student_id"] == "999"
@@ -146,7 +146,8 @@ def test_only_the_mark_changes_however_the_file_was_saved(tmp_path, text, name, 
         quoting = rng.choice([csv.QUOTE_ALL, csv.QUOTE_MINIMAL])
         csv.writer(saved, delimiter=rng.choice(",;\t"), quoting=quoting).writerows(title + rows)
         data = saved.getvalue().encode(rng.choice(["utf-8", "utf-8-sig", "utf-16", "cp1252"]))
-        assert _fill(_read(tmp_path, data, name), [("zd1",)])[2] == expected, seed
+        gradebook = _read(tmp_path, data, name)
+        assert _fill(gradebook, [("zd1",)], replace_marks=True)[2] == expected, seed
 
 
 @pytest.mark.parametrize("text", [CANVAS, WORKSHEET, MOODLE])
@@ -224,12 +225,15 @@ def test_a_byte_order_mark_is_read_and_written(tmp_path, encoding):
 
 
 @pytest.mark.parametrize(
-    ("keep_marks", "listed", "column"),
-    [(False, "replaced", ["3.33", "1.67", "", "EX"]), (True, "kept", ["3.33", "1.00", "", "EX"])],
+    ("options", "listed", "column"),
+    [
+        ({"replace_marks": True}, "replaced", ["3.33", "1.67", "", "EX"]),
+        ({}, "kept", ["3.33", "1.00", "", "EX"]),
+    ],
 )
-def test_an_earlier_mark_is_listed_with_the_new_one(tmp_path, keep_marks, listed, column):
+def test_an_earlier_mark_is_listed_with_the_new_one(tmp_path, options, listed, column):
     gradebook = _read(tmp_path, CANVAS, "paxos")
-    cells, data, _ = _fill(gradebook, [("jn2",), ("zd1",)], keep_marks=keep_marks)
+    cells, data, _ = _fill(gradebook, [("jn2",), ("zd1",)], **options)
     assert cells == column
     assert data[listed] == [
         {"student": "Ng, Jo", "student_id": "102", "old": "1.00", "new": "1.67"}

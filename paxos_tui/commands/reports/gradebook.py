@@ -94,10 +94,11 @@ class GradebookReport:
         for notice in transfer.left_out:
             lists[f"No mark entered, since {notice.reason}"].append(_with_candidates(notice))
         for student, old, new in transfer.replaced:
-            title = "An earlier mark was replaced, which --keep-marks prevents"
+            title = "An earlier mark was replaced"
             lists[title].append(f"{_label(student)}: was {old}, is now {new}")
         for student, old, new in transfer.kept:
-            lists["An earlier mark was kept"].append(f"{_label(student)}: {old}, not {new}")
+            title = "An earlier mark was kept, which --replace-marks would replace"
+            lists[title].append(f"{_label(student)}: {old}, not {new}")
         for notice in transfer.to_check:
             title = "Check before the import, since the mark may be too low"
             lists[title].append(f"{_label(notice.student)}: {notice.reason}")

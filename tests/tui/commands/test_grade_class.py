@@ -17,7 +17,9 @@ from rich.cells import cell_len
 
 from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
 from paxos_engine.grader.source import write_skeleton
+from paxos_tui.commands.reports.grade_class import ClassReport
 from paxos_tui.marking.mark import Mark
+from tests.file_modes import mode_of, usual_umask
 from tests.marking.downloads import notebook, report_of, write, zipped
 from tests.tui.command import PROGRAM, call
 
@@ -153,6 +155,59 @@ def test_a_rerun_keeps_the_marks_that_were_typed_into_the_copy(tmp_path: Path) -
     assert copy.read_text() == GRADEBOOK
 
 
+@pytest.fixture
+def ada_reaches_level_2(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Work in a folder with a gradebook and a class of one, whose grading takes no time."""
+
+    def grade(report: ClassReport, *_: object) -> None:
+        for submission in report.submissions.graded:
+            report.marks[submission.solutions[0]] = Mark("unsafe", level=2, missed=3)
+
+    monkeypatch.setattr(ClassReport, "grade", grade)
+    monkeypatch.chdir(tmp_path)
+    write(tmp_path, {"class/aa1.py": HALF, "g.csv": GRADEBOOK.replace("aa1,S,", "aa1,S,9")})
+
+
+@pytest.mark.usefixtures("ada_reaches_level_2")
+def test_a_table_that_was_edited_is_kept() -> None:
+    command = ["grade", "class", "--csv", "marks.csv"]
+    table = Path("marks.csv")
+    table.touch()
+    assert json.loads(call(*command, "--json").stdout)["warnings"] == []
+    written = table.read_bytes()
+    typed = [written + b"dan,by hand,5\n", written + b"eve,by hand,6\n"]
+    table.write_bytes(typed[0])
+    assert "is kept as marks-old-1.csv" in call(*command).stdout
+    table.write_bytes(typed[1])
+    (warning,) = json.loads(call(*command, "--json").stdout)["warnings"]
+    assert "marks-old-2.csv" in warning
+    assert "is kept" not in call(*command).stdout
+    assert [path.read_bytes() for path in sorted(Path().glob("marks*"))] == [*typed, written]
+
+
+@pytest.mark.usefixtures("ada_reaches_level_2")
+@pytest.mark.parametrize(
+    ("options", "cell", "words"),
+    [
+        ([], "9", "9, not 5.00"),
+        (["--keep-marks"], "9", "--replace-marks would replace"),
+        (["--replace-marks"], "5.00", "was 9, is now 5.00"),
+    ],
+)
+def test_a_mark_in_the_gradebook_is_replaced_only_on_request(options, cell, words) -> None:
+    assert words in call("grade", "class", "--gradebook", "g.csv", *options).stdout
+    assert f"aa1,S,{cell}\n" in Path("g-marked.csv").read_text()
+
+
+@pytest.mark.usefixtures("ada_reaches_level_2")
+@pytest.mark.parametrize("earlier", [[], ["marks.csv", "g-marked.csv"]])
+def test_only_their_owner_can_read_the_marks(earlier: list[str]) -> None:
+    with usual_umask():
+        write(Path(), dict.fromkeys(earlier, "last week"))
+        call("grade", "class", "--gradebook", "g.csv", "--csv", "marks.csv")
+    assert list(map(mode_of, Path().glob("*mark*"))) == [0o600] * (2 + len(earlier))
+
+
 @pytest.mark.slow
 @pytest.mark.real_time
 @pytest.mark.skipif(sys.platform != "linux", reason="daemons are found only on Linux")
@@ -250,6 +305,8 @@ def test_the_exit_code_of_a_class(verdicts: str, code: int) -> None:
         ("a.zip --csv a.zip", "would replace a file with code"),
         (". --points 3", "need --gradebook"),
         (". --keep-marks", "needs --gradebook"),
+        (". --replace-marks", "--replace-marks needs --gradebook"),
+        (". --gradebook g.csv --keep-marks --replace-marks", "choose one"),
         (". --gradebook g.csv --points 0", "--points must be"),
         (". --gradebook a.py", "a.py: this is no CSV export"),
         (". --gradebook none.csv", "none.csv: cannot read it"),
