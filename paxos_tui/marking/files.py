@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import io
-import lzma
 import os
 import re
 import stat
@@ -22,6 +21,11 @@ from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.system_files import is_system_file
+
+try:
+    from lzma import LZMAError
+except ImportError:  # Python can be built without it
+    LZMAError = zipfile.BadZipFile  # type: ignore[assignment, misc]
 
 MAX_ARCHIVE_BYTES: Final = 100_000_000
 """How much a student's archive may unpack to, with the archives inside it."""
@@ -40,10 +44,10 @@ _UTF8_NAME: Final = 0x800
 _ZIP_ERRORS: Final = (
     zipfile.BadZipFile,
     zlib.error,
-    lzma.LZMAError,
+    LZMAError,
     EOFError,
     ValueError,
-    NotImplementedError,
+    RuntimeError,  # an unknown compression, or one that this Python lacks
     OverflowError,
 )
 
