@@ -86,7 +86,19 @@ def _parse(source: Decoded, wanted_column: str, points: Decimal | None) -> Grade
     titles = {column: table.cell(0, column) for column in roster.points}
     column = _choose_column(titles, wanted_column)
     written_points = roster.points[column]
-    points = points or parse_number(written_points)
+    maximum = parse_number(written_points)
+    if roster.has_scale or (roster.is_capped and maximum == 0):
+        kind = "a scale" if roster.has_scale else "no grade"
+        raise GradebookError(
+            f"the assignment has {kind}, so Moodle would skip every mark:"
+            ' set its type of grade to "Point", and download the worksheet again'
+        )
+    if roster.is_capped and points and maximum and points > maximum:
+        raise GradebookError(
+            f"Moodle would skip marks above the maximum of {written_points}:"
+            " lower --points, or raise the maximum in Moodle and download the worksheet again"
+        )
+    points = points or maximum
     if not points:
         problem = "does not say how many points it has"
         if written_points:
@@ -98,7 +110,7 @@ def _parse(source: Decoded, wanted_column: str, points: Decimal | None) -> Grade
 
 def _find_table(source: Decoded) -> tuple[Table, Roster]:
     """Try each delimiter and each of the first rows, until one is the header of a gradebook."""
-    for delimiter in ",;\t":
+    for delimiter in ",;\t:":
         all_rows, damage = split_rows(source.text, delimiter)
         for start, header in enumerate(all_rows[:MAX_TITLE_ROWS]):
             rows = [row.padded(len(header.values)) for row in all_rows[start:]]

@@ -9,6 +9,7 @@ from decimal import Decimal
 from typing import Final, NamedTuple, TypeAlias
 
 from paxos_tui.marking.files import has_stray_bytes
+from paxos_tui.marking.locks import read_locks
 from paxos_tui.marking.names import typed_name
 
 _Rows: TypeAlias = Sequence[Sequence[str]]
@@ -23,6 +24,9 @@ _MOODLE_ITEM: Final = re.compile(r"(?s)(?!.* total \().*\(real\)|(?!feedback)[^:
 _CANVAS_ALIASES: Final = ("sis user id", "sis login id", "integration id")
 _MOODLE_ALIASES: Final = ("id number", "username", "email address")
 
+_TIME_OR_NUMBER: Final = re.compile(r"-|(?s:.*\d.*)")
+"""A worksheet has a dash where there is no time."""
+
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Enrolled:
@@ -35,6 +39,7 @@ class Enrolled:
         aliases: other ids, such as a login or an email address.
         groups: the cells that may name their group, by column.
         pseudonym: what Moodle calls them when marking is anonymous, such as "Participant".
+        is_locked: whether their grade cannot be changed; None if the worksheet's word is unknown.
     """
 
     row: int
@@ -45,6 +50,7 @@ class Enrolled:
     aliases: Sequence[str] = ()
     groups: Mapping[int, str] = field(default_factory=dict)
     pseudonym: str = ""
+    is_locked: bool | None = False
 
     @property
     def is_garbled(self) -> bool:
@@ -53,15 +59,27 @@ class Enrolled:
 
 
 class Roster(NamedTuple):
-    """The students of a gradebook, and the columns that take marks, with their points as text."""
+    """The students of a gradebook, and the columns that take marks, with their points as text.
+
+    Args:
+        is_capped: whether the importer skips a mark above these points.
+        has_scale: whether it takes only the items of a scale, such as "Pass".
+    """
 
     system: str
     students: list[Enrolled]
     points: dict[int, str]
+    is_capped: bool = False
+    has_scale: bool = False
 
 
 class _WorksheetColumns(NamedTuple):
-    """The columns of a grading worksheet. It has no `name` if marking is anonymous."""
+    """The columns of a grading worksheet. It has no `name` if marking is anonymous.
+
+    Args:
+        maximum: "Maximum grade". In another language, it may be "Scale".
+        locks: those of which one is "Grade can be changed".
+    """
 
     identifier: int
     name: int | None
@@ -69,6 +87,7 @@ class _WorksheetColumns(NamedTuple):
     maximum: int | None
     aliases: Sequence[int]
     groups: Sequence[int]
+    locks: Sequence[int]
 
 
 def read_roster(rows: _Rows) -> Roster | None:
@@ -126,8 +145,9 @@ def _worksheet(header: Sequence[str], rows: _Rows) -> Roster | None:
     columns = _columns_by_heading(header) or _columns_by_shape(rows)
     if columns is None:
         return None
+    locks = read_locks([[row[column] for column in columns.locks] for row in rows[1:]])
     students = []
-    for index, row in enumerate(rows[1:], 1):
+    for index, (row, is_locked) in enumerate(zip(rows[1:], locks, strict=True), 1):
         if participant := _PARTICIPANT.fullmatch(row[columns.identifier]):
             name = row[columns.identifier if columns.name is None else columns.name]
             given_name, family_name = _split_full_name(name)
@@ -140,10 +160,16 @@ def _worksheet(header: Sequence[str], rows: _Rows) -> Roster | None:
                 aliases=_filled_cells(row, columns.aliases),
                 groups={column: row[column] for column in columns.groups if row[column]},
                 pseudonym=participant["label"].strip(),
+                is_locked=is_locked,
             )
             students.append(student)
     points = rows[1][columns.maximum] if students and columns.maximum is not None else ""
-    return Roster("Moodle", students, {columns.grade: points})
+    has_scale = "scale" in header or _is_scale(points)
+    return Roster("Moodle", students, {columns.grade: points}, is_capped=True, has_scale=has_scale)
+
+
+def _is_scale(cell: str) -> bool:
+    return len(cell.splitlines()) > 1  # it has a line for each item
 
 
 def _split_full_name(name: str) -> tuple[str, str]:
@@ -165,6 +191,7 @@ def _columns_by_heading(header: Sequence[str]) -> _WorksheetColumns | None:
         maximum=header.index("maximum grade") if "maximum grade" in header else None,
         aliases=_columns(header, *_MOODLE_ALIASES),
         groups=_columns(header, "group"),
+        locks=_columns(header, "grade can be changed"),
     )
 
 
@@ -180,14 +207,20 @@ def _columns_by_shape(rows: _Rows) -> _WorksheetColumns | None:
     grade = maximum - 1
     details = range(2, grade)  # between the name and the grade
     aliases = [column for column in details if _has_ids(body, column)]
-    return _WorksheetColumns(0, 1, grade, maximum, aliases, groups=details)
+    locks = [maximum + 1, maximum + 2]  # the state of a marking workflow may come first
+    return _WorksheetColumns(0, 1, grade, maximum, aliases, groups=details, locks=locks)
 
 
 def _maximum_column(body: _Rows, width: int) -> int | None:
-    """Find "Maximum grade": it has one number for everybody, and 3 or more columns follow it."""
-    for column in range(width - 4, 2, -1):
-        values = {row[column] for row in body}
-        if len(values) == 1 and parse_number(values.pop()):
+    """Find "Maximum grade" or "Scale": it is equal for everybody, and 2 or more columns follow it.
+
+    The first of those has words. That tells it from a mark or an online text that all share.
+    """
+    for column in range(width - 3, 2, -1):
+        value, *others = {row[column] for row in body}
+        if others or any(_TIME_OR_NUMBER.fullmatch(row[column + 1]) for row in body):
+            continue
+        if parse_number(value) or _is_scale(value):
             return column
     return None
 

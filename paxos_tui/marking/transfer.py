@@ -109,7 +109,8 @@ def _enter(transfer: Transfer, result: Result, student: Enrolled, *, replace_mar
     if old.casefold() in _EXEMPT:
         transfer.left_out.append(Notice(student, f"the gradebook says {old}"))
         return
-    if reason := _reason_to_withhold(result):
+    reason = "the grade is locked in Moodle" if student.is_locked else _reason_to_withhold(result)
+    if reason:
         transfer.left_out.append(
             Notice(student, f"{reason}, so {old} stays" if has_mark else reason)
         )

@@ -130,6 +130,85 @@ def test_a_worksheet_in_another_language_with_decimal_commas(tmp_path):
     assert _fill(gradebook, [("Jo Ng", "12", "Moodle")])[0] == ["", "1,25", ""]
 
 
+ENGLISH = "Identifier,Full name,Status,Grade,Maximum grade,Grade can be changed,Last modified"
+GERMAN = "ID,Name,Status,Bewertung,Bestwertung,Änderbar,Bewertet"
+
+
+def _worksheet(header, ada, ben=""):
+    """Return a worksheet with these cells from the grade on."""
+    return f"{header}\nT11,Ada Adams,-,{ada}\nT12,Ben Bell,-,{ben or ada}\n"
+
+
+@pytest.mark.parametrize(
+    ("header", "cells"),
+    [
+        (GERMAN, ",12,Ja,-"),
+        (GERMAN, "5,12,Ja,-"),
+        (f"{GERMAN},Text,Bewertet,Feedback", ',12,Ja,-,42,"Montag, 4. Januar 2027",'),
+        (f"{GERMAN},Text,Bewertet,Feedback", ',12,Ja,-,"two\nlines",-,"two\nlines"'),
+    ],
+    ids=["two columns follow", "all have one mark", "all have typed a number", "or two lines"],
+)
+def test_the_maximum_is_found_in_another_language(tmp_path, header, cells):
+    gradebook = _read(tmp_path, _worksheet(header, cells))
+    assert (gradebook.title, gradebook.points) == ("Bewertung", 12)
+
+
+def test_an_export_with_colons_is_read_and_keeps_them(tmp_path):
+    text = '"First name":"Last name":"Assignment: Paxos, part 1 (Real)"\nAda:Adams:-\n'
+    gradebook = _read(tmp_path, text, "", Decimal(12))
+    assert [student.name for student in gradebook.students] == ["Ada Adams"]
+    assert gradebook.filled({1: "2.00"}).decode() == text.replace(":-", ":2.00")
+
+
+@pytest.mark.parametrize(
+    ("header", "yes", "no", "encoding"),
+    [
+        (ENGLISH, "Yes", "No", "utf-8"),
+        (ENGLISH, "", "NO", "utf-8"),
+        (GERMAN, "Ja", "Nein", "utf-8"),
+        (f"{GERMAN},Feedback", "In Bewertung,Ja", "Freigegeben,Nein", "utf-8"),
+        (GERMAN, "是", "否", "utf-8"),
+        (GERMAN, "Sim", "Não", "cp1252"),
+        (GERMAN, "Sí", "No", "cp1252"),
+    ],
+)
+def test_a_locked_grade_is_left_out(tmp_path, header, yes, no, encoding):
+    text = _worksheet(header, f",12,{yes},-", f",12,{no},-")
+    students = [("Ada Adams",), ("Ben Bell",)]
+    column, data, _ = _fill(_read(tmp_path, text.encode(encoding)), students)
+    assert (column, data["filled"]) == (["2.00", ""], 1)
+    assert data["left_out"] == [
+        {"student": "Ben Bell", "student_id": "12", "reason": "the grade is locked in Moodle"}
+    ]
+
+
+@pytest.mark.parametrize(("word", "warnings"), [("Ja", 0), ("Ndiyo", 1)])
+def test_locks_in_an_unknown_language_get_a_warning(tmp_path, word, warnings):
+    _, data, _ = _fill(_read(tmp_path, _worksheet(GERMAN, f",12,{word},-")), [("Ada Adams",)])
+    assert (data["filled"], len(data["warnings"])) == (1, warnings)
+
+
+@pytest.mark.parametrize(
+    ("header", "cells", "words"),
+    [
+        (ENGLISH.replace("Maximum grade", "Scale"), ",Done,Yes,-", "has a scale"),
+        (GERMAN, ',"Nicht bestanden\nBestanden",Ja,-', "has a scale"),
+        (GERMAN, '2,"1\n2\n3",Ja,-', "has a scale"),
+        (ENGLISH, ",0.00,Yes,-", "has no grade"),
+        (ENGLISH, ",10.00,Yes,-", "above the maximum of 10.00: lower --points"),
+        (GERMAN, ',"11,99",Ja,-', "above the maximum of 11,99"),
+    ],
+)
+def test_marks_that_moodle_would_skip_are_refused(tmp_path, header, cells, words):
+    with pytest.raises(GradebookError, match=words):
+        _read(tmp_path, _worksheet(header, cells), "", Decimal(12))
+
+
+def test_canvas_takes_more_than_its_points(tmp_path):
+    assert _read(tmp_path, CANVAS, "paxos", Decimal(12)).points == 12
+
+
 @pytest.mark.parametrize(
     ("text", "name", "cell", "score"),
     [(CANVAS, "Paxos 2", (3, 6), "0.83"), (WORKSHEET, "", (1, 5), "16.67")],

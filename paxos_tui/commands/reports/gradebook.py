@@ -29,6 +29,10 @@ GARBLED_DOWNLOAD: Final = (
     "Some names in the download are not in UTF-8, so they do not match."
     " Save it with names in UTF-8, or give the folder that was zipped, and run this again."
 )
+UNKNOWN_LOCKS: Final = (
+    "Moodle skips locked grades, and this worksheet's words for yes and no are not known here."
+    " To see which are locked, download it in English."
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,6 +123,8 @@ class GradebookReport:
             warnings.append(NOT_UTF8)
         if any(student.is_garbled for student in unmatched):
             warnings.append(GARBLED_DOWNLOAD)
+        if any(student.is_locked is None for student in self.transfer.gradebook.students):
+            warnings.append(UNKNOWN_LOCKS)
         if self.earlier_copy:
             warnings.append(
                 f"The earlier {self.path.name} differed, and is kept as {self.earlier_copy}."
