@@ -18,6 +18,7 @@ import msgspec
 from paxos_engine.distributed.disk_ids import DISK_ID_BYTES, KnownDisk, known_disk
 from paxos_engine.distributed.extent import Extent, extent_of
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, describe_difference
+from paxos_engine.private_files import FOLDER_MODE
 from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
 from paxos_engine.roles.new_disks.rejoin import first_record
@@ -36,6 +37,7 @@ from paxos_engine.storage.high_water import NAME as REACHED
 from paxos_engine.storage.high_water import HighWaterMarks
 from paxos_engine.storage.memory import MemoryDisk
 from paxos_engine.storage.saved_memory import newest_saved_file
+from paxos_engine.storage.tightening import tighten_own_files
 from paxos_engine.storage.wal import DurableDisk, log_files, unpack_records
 from paxos_engine.storage.wal_format import read_log
 from paxos_engine.system_files import without_system_files
@@ -301,6 +303,7 @@ class NodeStore:
         """Open the WAL until `close`; refuse one that is missing, replaced or has lost records."""
         if self.name in self._spec.clients:
             return MemoryDisk()
+        tighten_own_files(self._data_dir, self._state_dir)
         if not self.has_wal:
             raise self.missing_disk()
         state = self.require_state()
@@ -415,6 +418,7 @@ class NodeStore:
                 mark = self._high_water_mark() or 0
                 self._reserve_number(number)
                 set_logs_aside(self._data_dir, number, self._device)
+                tighten_own_files(self._data_dir, self._state_dir)
             finally:
                 unlock_directory(lock)
             marks = HighWaterMarks(self._state_dir, [self.name])
@@ -509,7 +513,7 @@ class NodeStore:
             if not directory.is_dir():
                 with contextlib.suppress(FileExistsError):  # supervisors share the parent
                     make_directory(directory.parent, self._device)
-                directory.mkdir(mode=0o700, exist_ok=True)
+                directory.mkdir(mode=FOLDER_MODE, exist_ok=True)
                 self._device.sync_directory(directory.parent)
 
     def _write_state(self, state: NodeState) -> None:
