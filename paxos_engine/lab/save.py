@@ -18,6 +18,7 @@ from paxos_engine.journal.recorded import RecordedPast, recording_of
 from paxos_engine.journal.replay import Hole
 from paxos_engine.lab.moves import actions_of
 from paxos_engine.lab.narration import describe_move
+from paxos_engine.private_files import tighten
 from paxos_engine.progress import CHUNK, Progress
 from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Scenario, Setup
@@ -80,17 +81,26 @@ def save_branch(
     if overwrite and is_own_past and path in files:
         del files[recording]  # it holds the past already
     _refuse_existing(origin, list(files), overwrite)
+    is_private = _continues_recording(origin)  # its moves and its outcome name the values
     try:
         # A failed or cancelled save leaves the old files as they were.
         with tempfile.TemporaryDirectory(prefix=".lab-", dir=path.parent) as folder:
             for target, content in files.items():
                 _write(Path(folder, target.name), content, origin.cut.seq, progress)
+                if is_private:
+                    tighten(Path(folder, target.name))
                 sync_if_supported(Path(folder, target.name))
             for target in reversed(files):
                 Path(folder, target.name).replace(target)
     except (OSError, RecorderError, Hole, UnicodeError) as error:
         raise LabError(f"cannot save {path}: {getattr(error, 'strerror', '') or error}") from error
     return paths
+
+
+def _continues_recording(origin: Origin) -> bool:
+    """Return whether the lab began in a cluster or a recording, also by way of a saved branch."""
+    is_recording = (file.suffix.lower() != ".toml" for file in files_needed(origin))
+    return origin.past is not None or any(is_recording)
 
 
 def _refuse_existing(origin: Origin, targets: Sequence[Path], overwrite: bool) -> None:
