@@ -10,7 +10,7 @@ from tests.tui.driving import ConsoleDriver, painted
 
 SIZE: Final = (80, 24)
 
-CONFIG: Final = ClusterConfig(threads="each", past_bytes=1 << 24)
+CONFIG: Final = ClusterConfig(threads="each", past_bytes=1 << 24, in_order=False)
 """The cluster of plain `paxos-tui`."""
 
 KEY_NAMES: Final = {"↓": "down", "Enter": "enter", "Escape": "escape", "End": "end"}

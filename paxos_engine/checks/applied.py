@@ -48,7 +48,7 @@ class AppliedCommands:
             self._machine = None
         self.up_to = event.instance
         for _, row in rows:
-            if row.command is None or row.duplicate_of is not None or row.expired:
+            if row.command is None or not row.took_effect:
                 continue
             if row.command.opens_session or isinstance(row.command.value, bytes):
                 continue

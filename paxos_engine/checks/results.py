@@ -77,7 +77,7 @@ class ReplyResultCheck(InvariantCheck):
         self._results[instance] = [
             _Result(row.command.client, row.command.sequence, row.result or "", seq)
             for seq, row in rows
-            if row.command is not None
+            if row.command is not None and not row.early  # nobody is answered for an early one
         ]
         if len(self._results) > MAX_PENDING_RESULTS:
             self._results.popitem(last=False)

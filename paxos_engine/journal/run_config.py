@@ -44,6 +44,8 @@ class RunConfig(Shared):
         del protocol["rules"]
         if self.shape.page_bytes == PAGE_BYTES:  # keeps the recordings of existing seeds unchanged
             del protocol["page_bytes"]
+        if not self.shape.in_order:
+            del protocol["in_order"]
         if not self.shape.paired_clients:
             del protocol["paired_clients"]
         plain = {f.name: getattr(self, f.name) for f in fields(self)}

@@ -289,6 +289,12 @@ class Applied(Event, frozen=True):
     changed: tuple[tuple[str, str | None], ...] = ()  # keys and new contents; null if deleted
     expired: bool = False  # whether the command had no effect, because its session had expired
     more: bool = False  # whether more commands of this instance follow
+    early: bool = False  # whether the command had no effect, because an earlier one was missing
+
+    @property
+    def took_effect(self) -> bool:
+        """Whether the command was not skipped as a duplicate, as expired or as early."""
+        return self.duplicate_of is None and not (self.expired or self.early)
 
 
 class SnapshotMade(Event, frozen=True):

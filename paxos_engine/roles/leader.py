@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import math
 import random
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from paxos_engine.roles.assembly.parameters import Parameters
@@ -241,6 +241,7 @@ class PaxosLeader(Role):
         if self.state is PRIMARY:
             if now >= self._heartbeats.next_at:
                 self._send_heartbeat(now, effects)
+                self._request_handler.forget_idle(now)
             self._proposals.retransmit(now, self.peers, self.log.chosen_up_to, effects)
         self.learner.tick(self.election.primary, now, effects)
         self._poll_peers(now, effects)
@@ -321,6 +322,8 @@ class PaxosLeader(Role):
                 self._prepare(request.reason, now, effects, request.admits)
         elif type(message) is Heartbeat:
             self._on_heartbeat(sender, message, now, effects)
+        elif type(message) is Redirect:  # a primary sends its peers no other kind
+            self._request_handler.relay_held(message, self.name, effects)
         else:
             self._dispatch_rare(envelope, now, effects)
 
@@ -369,6 +372,9 @@ class PaxosLeader(Role):
             self.learner.check_lag(now)
         if applied := self.learner.apply(effects):
             self._request_handler.send_replies(applied, now, effects)
+            if self._request_handler.held:
+                self._request_handler.release_held(applied, now)
+                self._propose_more(now, effects)
         if self.state is PRIMARY and self.log.applied_up_to >= self._phase_two.recover_last:
             # What earlier primaries left open is applied, so the log recognises repeated commands.
             for node, command in self._request_handler.drain_deferred():
@@ -674,7 +680,7 @@ class PaxosLeader(Role):
     # --- clients -------------------------------------------------------------------------
 
     def _on_requests(
-        self, node: str, commands: Iterable[Command], now: float, effects: Effects
+        self, node: str, commands: Sequence[Command], now: float, effects: Effects
     ) -> None:
         """Handle requests; acknowledge those already pending with one redirect to ourselves."""
         last_duplicate = None
@@ -684,6 +690,8 @@ class PaxosLeader(Role):
                 last_duplicate = command
         if last_duplicate is not None:
             effects.send(node, Redirect(last_duplicate.client, last_duplicate.sequence, self.name))
+        if self._request_handler.held:
+            self._request_handler.report_held(node, commands, self.name, effects)
 
     def _on_request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         """Queue, answer, forward or redirect a command; return whether it was already pending."""

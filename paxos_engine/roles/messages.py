@@ -322,9 +322,12 @@ class Redirect(Struct, frozen=True, gc=False):
     client: str
     sequence: int
     primary: str | None  # the leader to ask; null if none is known, so the client retries later
+    held: bool = False  # whether the primary holds the command until it has the one before it
 
     def describe(self) -> str:
         """Return the message as one line."""
+        if self.held:
+            return f"redirect {self.client}#{self.sequence} held for an earlier command"
         return f"redirect {self.client}#{self.sequence} to {self.primary or 'nobody known'}"
 
 

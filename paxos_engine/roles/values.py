@@ -64,7 +64,8 @@ class Command(Struct, frozen=True, gc=False):
 
     `oldest` is the client's oldest sequence still unanswered when it sent this: everything below
     may be forgotten by the session, everything from there on must be remembered. `session` is the
-    instance in which the client's session was opened, by a command with sequence 0.
+    instance in which the client's session was opened, by a command with sequence 0. In that
+    command, an `oldest` of 1 makes the session ordered.
     """
 
     client: str
@@ -77,6 +78,11 @@ class Command(Struct, frozen=True, gc=False):
     def opens_session(self) -> bool:
         """Whether this command opens a session instead of carrying a client value."""
         return self.sequence == 0
+
+    @property
+    def opens_ordered_session(self) -> bool:
+        """Whether it opens a session whose commands take effect in the order of their sequence."""
+        return self.sequence == 0 and self.oldest > 0
 
     def __str__(self) -> str:
         return f"{self.client}#{self.sequence} {self.value!r}"

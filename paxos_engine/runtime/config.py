@@ -25,7 +25,13 @@ MODES: Final = ("multi", "classic")
 ELECTIONS: Final = ("number", "port")
 THREADS: Final = ("auto", "each", "one")
 
-_SWITCHES: Final = ("thrifty", "distinguished", "allow_empty_disk", "accept_damaged_tail")
+_SWITCHES: Final = (
+    "thrifty",
+    "distinguished",
+    "allow_empty_disk",
+    "accept_damaged_tail",
+    "in_order",
+)
 
 if TYPE_CHECKING:
     _Given = TypeVar("_Given")
@@ -104,6 +110,8 @@ class ClusterConfig:
         phase1: how many acceptors must promise before a leader takes over; 0 for a majority.
         phase2: how many acceptors must accept a value to choose it; 0 for a majority. The sum of
             both sizes must exceed `acceptors`. A `data_dir` keeps the sizes it was created with.
+        in_order: commands take effect in the order of submission. With False they are independent,
+            so that a lost request delays no later one.
 
     Raises:
         ConfigError: a value is out of range, or of the wrong type.
@@ -138,6 +146,7 @@ class ClusterConfig:
     past_bytes: int = 0
     phase1: int = 0
     phase2: int = 0
+    in_order: bool = True
 
     def __post_init__(self) -> None:
         _check_range("leaders", self.leaders, 1, MAX_NODES)
@@ -260,6 +269,7 @@ class ClusterConfig:
             retain=self.retain,
             phase1=self.phase1,
             phase2=self.phase2,
+            in_order=self.in_order,
             rules=Rules(machine=self.machine),
         )
 

@@ -64,13 +64,15 @@ class LeaderLogs:
         return role
 
     def values(self, leader: str) -> list[tuple[int, str | bytes | None]]:
-        """Return (instance, value) for a leader's uncompacted commands; None is the no-op."""
-        base, rows, _ = self.log(leader).tail
+        """Return (instance, value) for what a leader has applied and kept; None is the no-op."""
+        log = self.log(leader)
+        applied_up_to = log.applied_up_to  # before `tail`, which then has all up to here
+        base, rows, skipped = log.tail
         return [
             (instance, command.value if command else None)
-            for instance, row in enumerate(rows[:], base + 1)
-            for command in commands_of(row.value) or (None,)
-            if command is None or not command.opens_session
+            for instance, row in enumerate(rows[: max(0, applied_up_to - base)], base + 1)
+            for index, command in enumerate(commands_of(row.value) or (None,))
+            if (instance, index) not in skipped
         ]
 
     def subscribe(

@@ -151,7 +151,7 @@ def _lifecycle(
         times = "once" if len(again) == 1 else f"{len(again)} times"
         yield because("asked again", entries, client=client, times=times)
     applied = _applied(evidence, client, sequence)
-    first = next((found for found in applied if _had_effect(found[1])), None)
+    first = next((found for found in applied if found[1].took_effect), None)
     if first is not None:
         _, event = first
         fields = {"instance": event.instance, "result": _result(event.result)}
@@ -160,7 +160,7 @@ def _lifecycle(
         alike = [
             entry
             for entry, other in applied
-            if _had_effect(other)
+            if other.took_effect
             if (other.instance, other.result) == (event.instance, event.result)
         ]
         leaders = tuple(sorted({entry.node for entry in alike}))
@@ -182,10 +182,6 @@ def _lifecycle(
 
 def _result(result: str | None) -> str:
     return UserText(result) if result else "nothing"
-
-
-def _had_effect(applied: ev.Applied) -> bool:
-    return applied.duplicate_of is None and not applied.expired
 
 
 def _applied(evidence: Evidence, client: str, sequence: int) -> list[tuple[ev.Entry, ev.Applied]]:

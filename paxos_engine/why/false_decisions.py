@@ -86,7 +86,7 @@ def applied_wrongly(evidence: Evidence, entry: ev.Entry, applied: ev.Applied) ->
         return None  # a client may open one session after the other
     fields = {"leader": entry.node, "instance": applied.instance, "value": command}
     earlier = _earlier_application(evidence, entry, command)
-    if applied.duplicate_of is None and earlier is not None:
+    if applied.took_effect and earlier is not None:
         event = earlier.event
         assert isinstance(event, ev.Applied), "that is what was looked for"
         return because("applied twice", [earlier, entry], earlier=event.instance, **fields)
@@ -99,8 +99,8 @@ def _earlier_application(evidence: Evidence, entry: ev.Entry, command: Command) 
     """Return the entry in which this leader applied `command` in another instance, if any."""
     for found, event in evidence.of_command(command.client, command.sequence, ev.Applied):
         is_earlier = found.node == entry.node and found.seq < entry.seq
-        took_effect = event.duplicate_of is None and not event.expired
-        if is_earlier and took_effect and event.instance != getattr(entry.event, "instance", 0):
+        is_elsewhere = event.instance != getattr(entry.event, "instance", 0)
+        if is_earlier and is_elsewhere and event.took_effect:
             return found
     return None
 

@@ -176,7 +176,7 @@ SCHEMA: Final[tuple[tuple[type[msg.Message], tuple[FieldReader, ...]], ...]] = (
         (read_first, read_state, read_instance, read_bytes, read_instance, read_bytes),
     ),
     (msg.Request, (read_command,)),
-    (msg.Redirect, (read_name, read_instance, read_primary)),
+    (msg.Redirect, (read_name, read_instance, read_primary, read_bool)),
     (msg.Reply, (read_name, read_instance, read_first, read_text, read_name)),
     (msg.Requests, (read_commands,)),
     (msg.Replies, (read_replies,)),
@@ -206,6 +206,8 @@ def to_plain(message: msg.Message) -> tuple[Any, ...]:
         return kind, message.number, message.first, columns, message.chosen_up_to
     if (type(message) is msg.Prepare or type(message) is msg.Promise) and not message.disks:
         return kind, *astuple(message)[:-1]  # as versions without disk tables wrote it
+    if type(message) is msg.Redirect and not message.held:
+        return kind, *astuple(message)[:-1]  # as versions without ordered sessions wrote it
     return kind, *astuple(message)
 
 
@@ -236,8 +238,8 @@ class _MessageReader:
         self.checks = checks
         self.items = 1 + len(checks)
         self.min_items = self.items
-        if message in (msg.Prepare, msg.Promise):
-            self.min_items -= 1  # an empty table of disks is left out
+        if message in (msg.Prepare, msg.Promise, msg.Redirect):
+            self.min_items -= 1  # an empty table of disks is left out, and so is a false `held`
         # For each field that has to follow `first`: the index of `first`, its name, its own index.
         self.ordered: list[tuple[int, str, int]] = []
         for name in _NOT_BEFORE_FIRST:

@@ -106,7 +106,7 @@ class SiteApp(VisitorApp):
             pass
         elif view == "live":
             cluster = Cluster(
-                ClusterConfig(past_bytes=QUOTA.journal_bytes),
+                ClusterConfig(past_bytes=QUOTA.journal_bytes, in_order=False),
                 clock=runner.node_clock,
                 runner=runner,
             )

@@ -75,7 +75,7 @@ def is_applied_by_others(trace: Trace, entry: ev.Entry) -> bool:
 
 
 def takes_effect(trace: Trace, entry: ev.Entry) -> bool:
-    return entry.event.duplicate_of is None and is_applied_by_others(trace, entry)
+    return entry.event.took_effect and is_applied_by_others(trace, entry)
 
 
 def ends_shared_instance(trace: Trace, entry: ev.Entry) -> bool:
@@ -188,7 +188,7 @@ LIES: dict[str, dict[str, Lie]] = {
     "applied": (
         lies("instance", "command")
         | lies("node", when=lambda _, it: it.event.instance > 1)
-        | lies("result", "expired", when=takes_effect)
+        | lies("result", "expired", "early", when=takes_effect)
         | lies("duplicate_of", when=takes_effect, change=to_zero)
         | lies("state", when=ends_shared_instance)
         | lies("more", when=lambda _, it: it.event.more)

@@ -143,7 +143,7 @@ STRATEGY_BY_TYPE: dict[type[Message], st.SearchStrategy[Any]] = {
     SnapshotRequest: st.builds(SnapshotRequest, counts, counts),
     SnapshotChunk: chunks(),
     Request: st.builds(Request, commands),
-    Redirect: st.builds(Redirect, names, counts, names | st.none()),
+    Redirect: st.builds(Redirect, names, counts, names | st.none(), st.booleans()),
     Reply: replies,
     Accepts: st.builds(
         Accepts, numbers, instances, st.lists(values, min_size=1, max_size=4).map(tuple), counts

@@ -76,6 +76,7 @@ class Stage:
         timing: Timing | None = None,
         session: bool = True,
         snapshot_every: int = 10_000,
+        in_order: bool = False,
     ) -> None:
         self.now = 0.0
         self.in_flight: list[Envelope] = []
@@ -125,7 +126,7 @@ class Stage:
                 phase_one=PhaseOne,
             )
             if session:  # opened before the story begins, so that the story is about its commands
-                role.log._sessions.open("C1", SESSION)
+                role.log._sessions.open("C1", SESSION, in_order)
                 role.log._sessions.open("c", 0)  # of the commands that tests make by hand
             return role
 
@@ -137,6 +138,7 @@ class Stage:
             random.Random(seed),
             retry_after=(timing or Timing()).retry_after,
             session=SESSION if session else 0,
+            in_order=in_order,
         )
         for name, make in self.make.items():
             self.roles[name] = make()

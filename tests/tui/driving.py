@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -283,7 +284,8 @@ async def open_console(
     size: tuple[int, int] = (120, 36), config: ClusterConfig | None = None
 ) -> AsyncIterator[ConsoleDriver]:
     """Open the console over a running cluster."""
-    cluster = new_cluster(config or ClusterConfig(**FAST_FAILOVER, past_bytes=1 << 24))
+    config = config or ClusterConfig(**FAST_FAILOVER, past_bytes=1 << 24)
+    cluster = new_cluster(replace(config, in_order=False))  # as the command line makes it
     app = new_console(cluster)
     async with app.run_test(size=size) as pilot:
         console = ConsoleDriver(app, pilot)

@@ -143,7 +143,7 @@ STRATEGY_BY_TYPE: dict[type[Message], st.SearchStrategy[Any]] = {
         CatchUpReply, instances, st.lists(st.tuples(numbers, values)).map(tuple), counts, counts
     ),
     Request: st.builds(Request, commands),
-    Redirect: st.builds(Redirect, names, counts, names | st.none()),
+    Redirect: st.builds(Redirect, names, counts, names | st.none(), st.booleans()),
     Reply: replies,
     Requests: st.builds(Requests, st.lists(commands, min_size=1, max_size=6).map(tuple)),
     Accepts: st.builds(

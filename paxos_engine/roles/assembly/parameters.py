@@ -34,6 +34,7 @@ class Parameters:
         phase1: the phase 1 quorum size; 0 for a majority.
         phase2: the phase 2 quorum size; 0 for a majority.
         eager_bytes: the most bytes that are sent again without evidence of their loss.
+        in_order: whether clients open ordered sessions (`clients/sessions.py`).
     """
 
     leaders: int = 2
@@ -53,6 +54,7 @@ class Parameters:
     phase1: int = 0
     phase2: int = 0
     eager_bytes: int = field(default=EAGER_BYTES, kw_only=True)
+    in_order: bool = field(default=False, kw_only=True)
 
     @property
     def leader_names(self) -> tuple[str, ...]:

@@ -4,6 +4,9 @@ A primary proposes each command once and replies once. A follower redirects the 
 primary, or forwards the request if that did not help. It also holds the request in case it soon
 becomes primary.
 
+A primary proposes the commands of an ordered session in order. It holds one that has overtaken
+another (`held.py`), and proposes one again that the log has skipped as early.
+
 A client cannot know that a short command has a large reply, so such a reply is not repeated at
 once.
 """
@@ -11,10 +14,11 @@ once.
 from __future__ import annotations
 
 from collections import OrderedDict
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
 from paxos_engine.roles.assembly.parameters import Parameters
+from paxos_engine.roles.clients.held import HeldCommands
 from paxos_engine.roles.clients.sessions import EXPIRED
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Applied
@@ -85,6 +89,14 @@ class PendingReplies:
             self._waiting[key] = node
         return is_new
 
+    def get(self, client: str, sequence: int) -> str | None:
+        """Return the node that was added with that command; None if it is not pending."""
+        return self._waiting.get((client, sequence))
+
+    def pop(self, client: str, sequence: int) -> str | None:
+        """Like `get`, but also drop the command without replying."""
+        return self._waiting.pop((client, sequence), None)
+
     def clear(self) -> None:
         """Drop all pending commands without replying."""
         self._waiting.clear()
@@ -95,7 +107,7 @@ class PendingReplies:
             return  # the usual case on a follower
         for event in applied:
             command = event.command
-            if command is None:
+            if command is None or event.early:
                 continue
             client = command.client
             sequence = command.sequence
@@ -193,6 +205,11 @@ class Forwarder:
         """Reply to the clients whose forwarded commands are among `applied`."""
         self._pending.send_replies(applied, effects)
 
+    def relay(self, redirect: Redirect, effects: Effects) -> None:
+        """Send `redirect` to the client whose command it is about, if that was forwarded."""
+        if node := self._pending.get(redirect.client, redirect.sequence):
+            effects.send(node, redirect)
+
     def clear(self) -> None:
         """Reset all state, so that clients are first redirected to a new primary."""
         self._pending.clear()
@@ -221,6 +238,9 @@ class RequestHandler:
         self._pending = PendingReplies()
         self._deferred = DeferredRequests()
         self._forwarder = Forwarder()
+        self.held = HeldCommands()  # none of them is pending
+        # For each ordered client, the last command that is queued behind all its earlier ones.
+        self._last_queued: dict[str, int] = {}
 
     def restart(self) -> None:
         """Drop deferred and forwarded requests after a failure: clients have retried elsewhere."""
@@ -232,16 +252,39 @@ class RequestHandler:
         cached = self._history.reply(command)
         if node in self._peers:  # forwarded by a follower, which also replies to the client
             if cached is None and not self._is_full and self._pending.add("", command):
-                self._proposer.enqueue(command)
+                self._queue_or_hold(command, now)
         elif cached is not None:
             self._repeat_reply(node, command, cached, now, effects)
         elif self._is_full:
             effects.send(node, Redirect(command.client, command.sequence, None))
         elif self._pending.add(node, command):
-            self._proposer.enqueue(command)
+            self._queue_or_hold(command, now)
         else:
             return True
         return False
+
+    def _queue_or_hold(self, command: Command, now: float) -> None:
+        """Queue a newly pending command and those held behind it, or hold it if it is early."""
+        client = command.client
+        sequence = command.sequence
+        if self._last_queued.get(client) != sequence - 1:
+            session = self._history.ordered_session(command)
+            if session is not None and session.is_early(command):
+                self.held.add(self._pending.pop(client, sequence) or "", command, now)
+                return
+            if session is None or sequence < session.oldest:  # the latter is a late copy
+                self.held.pop(client, sequence)
+                self._proposer.enqueue(command)
+                return
+            self.held.drop_given_up(command)
+        self._proposer.enqueue(command)
+        if self.held:
+            self.held.pop(client, sequence)
+            while held := self.held.pop(client, sequence + 1):
+                self._pending.add(held.node, held.command)
+                self._proposer.enqueue(held.command)
+                sequence += 1
+        self._last_queued[client] = sequence
 
     def handle_as_follower(
         self, node: str, command: Command, primary: str | None, now: float, effects: Effects
@@ -273,13 +316,63 @@ class RequestHandler:
         return self._history.kept > self._retain
 
     def send_replies(self, applied: Collection[Applied], now: float, effects: Effects) -> None:
-        """Reply to the clients that wait for the `applied` commands."""
+        """Reply to the clients that wait for the `applied` commands; hold those that were early."""
         self._under_way.add(applied, now)
+        for event in applied:
+            if event.early or self.held:
+                self._sort_out(event, now)
         self._pending.send_replies(applied, effects)
         self._forwarder.send_replies(applied, effects)
 
+    def _sort_out(self, event: Applied, now: float) -> None:
+        """Hold a pending command that was early, or make a held one pending that has a reply."""
+        if (command := event.command) is None:
+            return
+        client = command.client
+        sequence = command.sequence
+        if not event.early:
+            if held := self.held.pop(client, sequence):  # an earlier primary had proposed it
+                self._pending.add(held.node, command)
+        elif (node := self._pending.pop(client, sequence)) is not None:
+            self.held.add(node, command, now)
+            if self._last_queued.get(client, 0) >= sequence:
+                # Those behind it will be early too, and so would each new one that followed them.
+                del self._last_queued[client]
+
+    def release_held(self, applied: Iterable[Applied], now: float) -> None:
+        """Queue the held commands that no longer have to wait, now that `applied` are applied."""
+        for event in applied:
+            if (command := event.command) is not None:
+                sequence = command.sequence if event.early else command.sequence + 1
+                if held := self.held.pop(command.client, sequence):
+                    self._pending.add(held.node, held.command)
+                    self._queue_or_hold(held.command, now)
+
+    def report_held(
+        self, node: str, commands: Sequence[Command], name: str, effects: Effects
+    ) -> None:
+        """Tell `node` of the last of its `commands` that the primary `name` holds, if any."""
+        for command in reversed(commands):
+            if self.held.get(command.client, command.sequence):
+                effects.send(node, Redirect(command.client, command.sequence, name, held=True))
+                return
+
+    def relay_held(self, report: Redirect, name: str, effects: Effects) -> None:
+        """Pass on the primary's `report` about a command that the follower `name` forwarded."""
+        self._forwarder.relay(Redirect(report.client, report.sequence, name, held=True), effects)
+
+    def forget_idle(self, now: float) -> None:
+        """Free what is kept for the order of clients that have gone silent."""
+        self.held.drop_stale(now)
+        for client, sequence in list(self._last_queued.items()):
+            if self._pending.get(client, sequence) is None:
+                del self._last_queued[client]
+
     def redirect_all(self, primary: str | None, effects: Effects) -> None:
         """Redirect every waiting client to `primary`, or make it retry if that is None."""
+        for held in self.held.drain():
+            self._pending.add(held.node, held.command)
+        self._last_queued.clear()
         self._pending.redirect_all(primary, effects)
 
     def on_primary(self, primary: str, number: ProposalNumber, effects: Effects) -> None:

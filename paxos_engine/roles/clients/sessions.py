@@ -3,6 +3,9 @@
 A session opens by a chosen command, and its id is that instance, so no two are ever mixed up,
 whatever is retried or arrives late. It is part of the replicated state: every leader opens,
 uses and expires the same sessions at the same instances.
+
+In an ordered session, a command that is chosen before the one before it is early: it has no effect,
+and is proposed again. This rule alone keeps the order, whatever the primaries and the network do.
 """
 
 from __future__ import annotations
@@ -18,6 +21,7 @@ SESSION_TTL: Final = 100_000
 """Idle instances after which a session expires; not a time, because leaders' clocks differ."""
 
 EXPIRED: Final = "session expired, outcome unknown"
+EARLY: Final = "too early, no effect"
 
 
 @dataclass(slots=True)
@@ -29,6 +33,14 @@ class Session:
     oldest: int = 0
     # sequence -> (instance, result)
     replies: dict[int, tuple[int, str]] = field(default_factory=dict)
+    in_order: bool = False
+
+    def is_early(self, command: Command) -> bool:
+        """Return whether `command` must wait for the one before it, as its client still does."""
+        previous = command.sequence - 1
+        if not self.in_order or previous in self.replies:
+            return False
+        return previous >= max(self.oldest, command.oldest, 1)
 
     def forget_before(self, oldest: int) -> None:
         """Drop the replies below `oldest`: the client has got them.
@@ -54,9 +66,9 @@ class Sessions:
     def __len__(self) -> int:
         return len(self._open)
 
-    def open(self, client: str, instance: int) -> None:
+    def open(self, client: str, instance: int, in_order: bool = False) -> None:
         """Open the session of `client` whose opening command was chosen in `instance`."""
-        self._open[instance] = Session(client, instance)
+        self._open[instance] = Session(client, instance, in_order=in_order)
 
     def find(self, command: Command) -> Session | None:
         """Return the session that a command belongs to, if it is open."""
@@ -84,7 +96,8 @@ class Sessions:
         plain = []
         for session_id, session in self._open.items():
             replies = [[sequence, *reply] for sequence, reply in session.replies.items()]
-            plain.append([session_id, session.client, session.last_used, session.oldest, replies])
+            row = [session_id, session.client, session.last_used, session.oldest, replies]
+            plain.append([*row, True] if session.in_order else row)
         return plain
 
     @classmethod
@@ -96,7 +109,7 @@ class Sessions:
             TypeError: likewise.
         """
         sessions = cls()
-        for session_id, client, last_used, oldest, replies in plain:
+        for session_id, client, last_used, oldest, replies, *flags in plain:
             known = {sequence: (instance, result) for sequence, instance, result in replies}
             numbers = [session_id, last_used, oldest]
             texts = [client]
@@ -105,5 +118,7 @@ class Sessions:
                 texts.append(result)
             if set(map(type, numbers)) != {int} or set(map(type, texts)) != {str}:
                 raise ValueError("a session is made of whole numbers and texts")
-            sessions._open[session_id] = Session(client, last_used, oldest, known)
+            if flags not in ([], [True]):
+                raise ValueError("a session ends with its replies, or with true if it is ordered")
+            sessions._open[session_id] = Session(client, last_used, oldest, known, bool(flags))
         return sessions

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from hashlib import blake2b, sha256
 from typing import Final, NamedTuple
 
-from paxos_engine.roles.clients.sessions import EXPIRED, Session, Sessions
+from paxos_engine.roles.clients.sessions import EARLY, EXPIRED, Session, Sessions
 from paxos_engine.roles.events import Applied
 from paxos_engine.roles.history.machine import (
     KeyValueStore,
@@ -161,6 +161,11 @@ class ReplicatedLog:
         session = self._sessions.find(command)
         return session.replies.get(command.sequence) if session else None
 
+    def ordered_session(self, command: Command) -> Session | None:
+        """Return the session of `command`, if that is open and ordered."""
+        session = self._sessions.find(command)
+        return session if session and session.in_order else None
+
     def apply_ready(self) -> Iterator[Applied]:
         """Apply the rest of the chosen prefix in order; yield an event per command or no-op."""
         base, rows, _ = self.tail
@@ -272,7 +277,7 @@ class ReplicatedLog:
         """Apply the command at `position`: its instance, and its index in the batch."""
         instance, _ = position
         if command.opens_session:
-            self._sessions.open(command.client, instance)
+            self._sessions.open(command.client, instance, command.opens_ordered_session)
             return self._without_effect(position, command, f"session {instance}", None, more)
         session = self._sessions.use(command, instance)
         if session is None:
@@ -284,6 +289,8 @@ class ReplicatedLog:
             # Chosen a second time, after a retry: applying it again would run it twice.
             first, result = session.replies.get(command.sequence, (0, ""))
             return self._without_effect(position, command, result, first, more)
+        if self.is_early(command, session):
+            return self._without_effect(position, command, EARLY, None, more, early=True)
         result, changed = self._run_machine(instance, command.value)
         result = clipped(result)
         session.replies[command.sequence] = (instance, result)
@@ -306,6 +313,10 @@ class ReplicatedLog:
         """Return whether `command` is a duplicate, which must not be applied again."""
         return command.sequence in session.replies or command.sequence < session.oldest
 
+    def is_early(self, command: Command, session: Session) -> bool:
+        """Return whether `command` has overtaken an earlier one, and must not be applied yet."""
+        return session.is_early(command)
+
     def _without_effect(
         self,
         position: tuple[int, int],
@@ -314,12 +325,13 @@ class ReplicatedLog:
         duplicate_of: int | None,
         more: bool,
         expired: bool = False,
+        early: bool = False,
     ) -> Applied:
         """Return the event for a command that does not reach the state machine."""
         instance, _ = position
         self.tail.skipped.add(position)
         state = self._extend_hash(repr((command.client, _hashed(result), duplicate_of)))
-        return Applied(instance, command, result, state, duplicate_of, (), expired, more)
+        return Applied(instance, command, result, state, duplicate_of, (), expired, more, early)
 
     def _extend_hash(self, text: str) -> str:
         """Chain `text` into the state hash, and return the new hash."""

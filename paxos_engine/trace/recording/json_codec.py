@@ -19,8 +19,16 @@ from typing import Any, Final, NamedTuple, NoReturn, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import fields
 
-from paxos_engine.roles.events import ALL_EVENTS, Entry, Restarted, Sent, SentOwn
-from paxos_engine.roles.messages import KINDS, AcceptedReport, Message, Prepare, Promise, Reply
+from paxos_engine.roles.events import ALL_EVENTS, Applied, Entry, Restarted, Sent, SentOwn
+from paxos_engine.roles.messages import (
+    KINDS,
+    AcceptedReport,
+    Message,
+    Prepare,
+    Promise,
+    Redirect,
+    Reply,
+)
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.recording import forms
 from paxos_engine.trace.recording.json_schema import decode_usual
@@ -41,7 +49,9 @@ TIME_DECIMALS: Final = 6
 EVENTS_BY_NAME: Final = {event.name: event for event in ALL_EVENTS}
 MESSAGES_BY_KIND: Final[dict[str, type[Any]]] = {kind: message for message, kind in KINDS.items()}
 
-_DECISIVE_OPTIONS: Final = frozenset({"level", "voters", "duplicate_of", "expired", "more"})
+_DECISIVE_OPTIONS: Final = frozenset(
+    {"level", "voters", "duplicate_of", "expired", "early", "more"}
+)
 """Fields whose default would change a verdict, so that a misspelling must not be ignored."""
 
 
@@ -139,6 +149,10 @@ def to_json(entry: Entry) -> dict[str, Any]:
             out[field.key] = field.write(getattr(event.body, field.name))
         if isinstance(event.body, Prepare | Promise) and not event.body.disks:
             del out["disks"]  # as versions without disk tables wrote it
+        elif isinstance(event.body, Redirect) and not event.body.held:
+            del out["held"]
+    elif isinstance(event, Applied) and not event.early:
+        del out["early"]
     elif isinstance(event, Restarted) and not event.disk:
         del out["disk"]
     return out

@@ -41,7 +41,7 @@ def make_config(**options: Any) -> ClusterConfig:
     """Build a `ClusterConfig` from the options, or exit with a one-line error."""
     try:
         with warnings.catch_warnings(record=True, action="always") as mistakes:
-            config = ClusterConfig(command=command_line(), **options)
+            config = ClusterConfig(command=command_line(), in_order=False, **options)
     except ConfigError as error:
         flags = {param.name: param.opts[0] for param in click.get_current_context().command.params}
         fail(f"{flags[error.field]} {error.problem}" if error.field in flags else str(error))
