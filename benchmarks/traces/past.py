@@ -13,8 +13,7 @@ from benchmarks.measuring.isolation import run_isolated
 from benchmarks.measuring.scale import Scale
 from benchmarks.systems import ours
 from benchmarks.traces.trace import EventLimit
-from paxos_engine import ClusterView, Past, relax_collector
-from paxos_engine.trace.hub import TraceReader
+from paxos_engine import relax_collector
 
 OUTSTANDING: Final = (1, 64)
 SERIAL_DIVISOR: Final = 4
@@ -32,7 +31,7 @@ DISTANCES: Final = (1_000, 10_000, 100_000)
 """Seek distances, in events before the newest."""
 
 BATCH: Final = 500
-"""Entries applied to the view at a time."""
+"""Commands submitted at a time."""
 
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
@@ -80,37 +79,26 @@ def _seek_times(scale: Scale, progress: Progress) -> Table:
     table = Table(f"going back in a run of {events:,} events")
     for case in found:
         table.rows += make_rows({case: [{"ms": found[case]}]})
-    table.notes.append("view: the state on the screen; nodes: the state of every role")
+    table.notes.append("nodes: the state of every role")
     return table
 
 
 def seek_back(events: int) -> dict[str, float]:
-    """Return the milliseconds to restore the view and the nodes at each seek distance."""
+    """Return the milliseconds to restore the nodes at each seek distance."""
     relax_collector()
     with ours.running(ours.Setup(options={"past_bytes": BYTES})) as cluster:
         past = cluster.past
         assert past is not None
-        view = cluster.new_view()
-        reader = cluster.trace.reader()
         limit = EventLimit(cluster, events)
         while limit.wants_more():
             ours.submit_all(cluster, BATCH, 64)
-            _fold(reader, view, past)
         time.sleep(0.5)  # until the last turns are in the journal
         last = past.newest
         found = {}
         for back in DISTANCES:
             if back < last:
-                found[f"view, {back:,} events back"] = _timed(partial(past.view, last - back))
                 found[f"nodes, {back:,} events back"] = _timed(partial(past.roles, last - back))
         return found
-
-
-def _fold(reader: TraceReader, view: ClusterView, past: Past) -> None:
-    """Apply new entries to the view, and give the past checkpoints of it with `remember`."""
-    while entries := reader.drain(BATCH):
-        view.apply_all(entries)
-        past.remember(view, entries[-1].seq)
 
 
 def _timed(operation: Callable[[], object]) -> float:

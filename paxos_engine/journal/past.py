@@ -12,13 +12,12 @@ from itertools import count, islice, takewhile
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
-from paxos_engine.journal.checkpoints import MemoryCheckpoints, PackedCheckpoints
+from paxos_engine.journal.checkpoints import PackedCheckpoints
 from paxos_engine.journal.codec import NodeInput
 from paxos_engine.journal.input_queue import NodeCheckpoint, QueueItem
 from paxos_engine.journal.replay import Hole, JournalReplay, NodeStart, initial_checkpoints
 from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.journal.run_config import RunConfig
-from paxos_engine.journal.throttle import Throttle
 from paxos_engine.node.inputs import Input
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Header, Skipped
@@ -49,9 +48,6 @@ CACHED_ENTRIES: Final = 16_384
 
 CACHED_BESIDE_ARCHIVE: Final = 4_096
 """With an archive, the cache is only for the entries that have not reached it yet."""
-
-CHECKPOINT_TIME_RATIO: Final = 20
-"""A caller of `remember` spends at most one part in this many of its time on copying views."""
 
 CHECKPOINT_SPACING: Final = 2_048
 """The minimum number of entries between two checkpoints."""
@@ -102,10 +98,8 @@ class Past:
         self._starts = PackedCheckpoints[_ReplayStart](
             CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
         )
-        self._views = MemoryCheckpoints[ClusterView](CHECKPOINT_SPACING)
         self._latest = initial_checkpoints([ReplayNode(name, setting) for name in nodes])
         self._dirty = [False] * len(nodes)  # whether a node had input since its last checkpoint
-        self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
         self._states = PackedCheckpoints[Packable["RunState"]](
             STATE_SPACING_RATIO * CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
         )
@@ -174,19 +168,6 @@ class Past:
             self._states.keep = max(self._states.keep, state.network.last_accept)
             self._states.drop_before(oldest)
             self._states.add(seq, Packable(state))
-
-    def remember(self, view: ClusterView, seq: int) -> None:
-        """Checkpoint a view that has applied the entries up to `seq`, if a checkpoint is due.
-
-        Without such checkpoints, `Past.view` replays from the first entry.
-        """
-        if seq < (self._views.last or 0) + CHECKPOINT_SPACING or not self._throttle.may:
-            return
-        self._throttle.begin()
-        copied = view.copy()
-        with self._lock:
-            self._views.add(seq, copied)
-        self._throttle.end()
 
     def close(self) -> None:
         """Delete the journal's temporary files."""
@@ -257,11 +238,10 @@ class Past:
 
         The view counts in `skipped` the entries that are missing, or not recorded yet.
         """
-        with self._lock:
-            known = self._views.before(seq)
-            newest = self.newest
-        before, view = (known[0], known[1].copy()) if known else (-1, ClusterView())
-        if known is None and self.header is not None:
+        newest = self.newest
+        view = ClusterView()
+        before = -1
+        if self.header is not None:
             view.apply(self.header)  # its block may be gone
             before = self.header.seq
         view.apply_all(self.entries(before + 1, min(seq, newest)))

@@ -8,38 +8,30 @@ from typing import TYPE_CHECKING
 from paxos_engine.exports import lazy_exports
 
 if TYPE_CHECKING:
-    from paxos_engine.scenarios.expectations import Check
     from paxos_engine.scenarios.model import Scenario
     from paxos_engine.scenarios.parser import ScenarioError, parse_scenario, read_scenario
-    from paxos_engine.scenarios.performance import Performance, Told
+    from paxos_engine.scenarios.performance import Performance
     from paxos_engine.scenarios.runner import perform
     from paxos_engine.scenarios.shipped import shipped_scenario, shipped_scenarios
     from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
-    from paxos_engine.scenarios.wrong_rules.search_limits import BEYOND, NEED_A_CRASH
 else:
     __getattr__, __dir__ = lazy_exports(
         __name__,
         {
-            "scenarios.expectations": ["Check"],
             "scenarios.model": ["Scenario"],
             "scenarios.parser": ["ScenarioError", "parse_scenario", "read_scenario"],
-            "scenarios.performance": ["Performance", "Told"],
+            "scenarios.performance": ["Performance"],
             "scenarios.runner": ["perform"],
             "scenarios.shipped": ["shipped_scenario", "shipped_scenarios"],
             "scenarios.wrong_rules": ["WRONG_RULES", "WrongRule"],
-            "scenarios.wrong_rules.search_limits": ["BEYOND", "NEED_A_CRASH"],
         },
     )
 
 __all__ = [
-    "BEYOND",
-    "NEED_A_CRASH",
     "WRONG_RULES",
-    "Check",
     "Performance",
     "Scenario",
     "ScenarioError",
-    "Told",
     "WrongRule",
     "parse_scenario",
     "perform",

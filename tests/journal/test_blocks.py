@@ -7,8 +7,7 @@ import errno
 import msgspec
 import pytest
 
-from paxos_engine import ClusterView, Command, Entry, JournalError
-from paxos_engine.journal import past as module
+from paxos_engine import Command, Entry, JournalError
 from paxos_engine.journal.blocks import decode_verbatim, pack_block, stamps_of, unpack_block
 from paxos_engine.journal.codec import compress_block
 from paxos_engine.journal.past import Past
@@ -65,18 +64,4 @@ def test_a_full_disk_is_reported_and_the_past_goes_on(monkeypatch: pytest.Monkey
     past.take([], [Entry(1, 0.0, "A1", Overflowed(1))])
     assert past.error == "the temporary file could not be written: No space left on device"
     assert past.newest == 1
-    past.close()
-
-
-def test_views_are_kept_some_way_apart() -> None:
-    past = Past(RunConfig(ProtocolConfig()), JOURNAL_BYTES)
-    view = ClusterView()
-    for seq in (
-        1,
-        module.CHECKPOINT_SPACING,
-        module.CHECKPOINT_SPACING + 1,
-        2 * module.CHECKPOINT_SPACING - 1,
-    ):
-        past.remember(view, seq)
-    assert past._views.last == module.CHECKPOINT_SPACING
     past.close()

@@ -64,7 +64,6 @@ def test_the_view_of_a_moment_is_what_a_reader_would_have_had_then(
     at = len(entries) // 2
     for entry in entries[: at + 1]:
         live.apply(entry)
-        past.remember(live, entry.seq)
     found = past.view(entries[at].seq)
     assert found.nodes == live.nodes
     assert (found.now, found.chosen_count, found.answered) == (
@@ -106,9 +105,8 @@ def test_a_full_journal_drops_its_oldest_part_and_reports_its_new_start(
 ) -> None:
     for part in (journal_writer, module):
         monkeypatch.setattr(part, "CHECKPOINT_SPACING", 256)
-        monkeypatch.setattr(
-            part, "CHECKPOINT_TIME_RATIO", 0
-        )  # copies are left, however busy the machine is
+    # Copies are left, however busy the machine is.
+    monkeypatch.setattr(journal_writer, "CHECKPOINT_TIME_RATIO", 0)
     cluster = new_cluster(ClusterConfig(past_bytes=20_000, seed=2))
     reader = cluster.trace.reader()
     past = cluster.past

@@ -73,7 +73,7 @@ def test_the_count_goes_on_beyond_the_gaps_that_are_listed():
 )
 def test_a_snapshot_fills_and_a_crash_forgets_unlisted_holes(event, counts):
     view = view_of(trace(*learned(201), *asks_from(1), event))
-    assert (len(view.open_gaps) + view.unlisted_gap_count, view.filled_gap_count) == counts
+    assert (view.open_gap_count, view.filled_gap_count) == counts
 
 
 def test_after_missing_events_the_range_is_not_shown_as_complete():
@@ -94,7 +94,7 @@ def test_a_copy_keeps_its_counts_while_the_original_goes_on():
     copy = view.copy()
     view.apply_all(entries[-66:])
     copy.apply_all(entries[-65:])
-    assert (view.unlisted_gap_count, copy.unlisted_gap_count) == (135, 136)
+    assert (view.open_gap_count, copy.open_gap_count) == (199, 200)
     assert (view.filled_gap_count, copy.filled_gap_count) == (1, 0)
 
 

@@ -34,7 +34,6 @@ class WrongRule:
         right: the correct rule that it replaces, with its source.
         breaks: "safety" or "liveness".
         rules: the classes that implement the roles under this rule.
-        museum: whether Robinson's toy Paxos of 2009 had this bug.
         needs_new_disks: whether it shows only in runs in which a disk is replaced.
         counts_repeated_votes: whether a leader's count of votes includes their copies.
     """
@@ -44,7 +43,6 @@ class WrongRule:
     right: str
     breaks: str
     rules: Rules
-    museum: bool = False
     needs_new_disks: bool = False
     counts_repeated_votes: bool = False
 
@@ -60,7 +58,6 @@ _ALL: Final = (
         _HIGHEST,
         "safety",
         Rules(leader_protocol=value_choice.LastReplyOnly),
-        museum=True,
     ),
     WrongRule(
         "first-reply",
@@ -96,7 +93,6 @@ _ALL: Final = (
         f"a quorum is a set of distinct acceptors ({_PMS} 2.2)",
         "safety",
         Rules(leader_protocol=quorums.CountsMessages),
-        museum=True,
         counts_repeated_votes=True,
     ),
     WrongRule(
@@ -119,7 +115,6 @@ _ALL: Final = (
         f"a promise reports the highest-numbered proposal accepted ({_PMS} 2.2)",
         "safety",
         Rules(acceptor_protocol=promises.ReportsPromised),
-        museum=True,
     ),
     WrongRule(
         "accept-below",
@@ -127,7 +122,6 @@ _ALL: Final = (
         f"an acceptor accepts no number below its promise (P1a, {_PMS} 2.2)",
         "safety",
         Rules(acceptor_protocol=promises.AcceptsBelowPromise),
-        museum=True,
     ),
     WrongRule(
         "accept-no-promise",
@@ -142,7 +136,6 @@ _ALL: Final = (
         f"numbers are ordered as (round, leader) ({_PMS} 2.5)",
         "safety",
         Rules(acceptor_protocol=promises.ComparesPortWithCount),
-        museum=True,
     ),
     WrongRule(
         "forget-promises",
@@ -150,7 +143,6 @@ _ALL: Final = (
         f"an acceptor's answer is in stable storage before it leaves ({_PMS} 2.5)",
         "safety",
         Rules(acceptor=durability.ForgetsPromises),
-        museum=True,
     ),
     WrongRule(
         "forget-votes",
@@ -158,7 +150,6 @@ _ALL: Final = (
         f"an acceptor's answer is in stable storage before it leaves ({_PMS} 2.5)",
         "safety",
         Rules(acceptor=durability.ForgetsVotes),
-        museum=True,
     ),
     WrongRule(
         "answer-first",
@@ -267,7 +258,6 @@ _ALL: Final = (
         f"messages may be lost, so they are repeated until answered ({_PMS} 2.1)",
         "liveness",
         Rules(leader=progress.NeverSendsAgain),
-        museum=True,
     ),
     WrongRule(
         "beat-unheard",
@@ -289,7 +279,6 @@ _ALL: Final = (
         f"messages may be duplicated ({_PMS} 2.1)",
         "liveness",
         Rules(acceptor_protocol=progress.DiesOfADuplicate),
-        museum=True,
     ),
 )
 
