@@ -51,7 +51,7 @@ class _ClassOptions:
 
 @click.command()
 @click.argument(
-    "file",
+    "files",
     nargs=-1,
     required=True,
     metavar="FILE...",
@@ -112,7 +112,7 @@ class _ClassOptions:
 )
 @console_options
 def grade(
-    file: tuple[Path, ...],
+    files: tuple[Path, ...],
     new: bool,
     exercise: str | None,
     log: bool,
@@ -138,13 +138,13 @@ def grade(
         fail("choose one of --log and --exercise value")
     exercise = "log" if log else exercise or ""
     console = pop_console_options(more)
-    path = file[0]
+    path = files[0]
     options = _ClassOptions(**more)
     holds_files = os.path.isdir(path) or path.suffix.lower() in PACKED_SUFFIXES
-    if options != _ClassOptions() or len(file) > 1 or (holds_files and not new):
+    if options != _ClassOptions() or len(files) > 1 or (holds_files and not new):
         if new or in_lab:
             fail(f"--{'new' if new else 'lab'} takes one file of Python, and no option for a class")
-        _grade_class(file, as_json, options, exercise, effort)
+        _grade_class(files, as_json, options, exercise, effort)
         return
     if in_lab:
         require_terminal("paxos-tui grade without --lab")
