@@ -2,12 +2,14 @@
 
 A history is linearizable if each command seems to take effect at one moment between its submission
 and its answer (Herlihy, Wing, 1990). Keys are independent, so each is searched on its own.
+A page of `keys` counts as a read of each key that it has or should have.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from typing import Final
 
@@ -37,6 +39,7 @@ from paxos_engine.roles.events import (
     Violation,
 )
 from paxos_engine.roles.history.machine import KeyValueStore, key_of
+from paxos_engine.roles.history.store_commands import pack, read_command, unpack
 from paxos_engine.trace.recording.reader import EntryReader
 
 LINEARIZABLE: Final = Invariant(
@@ -135,7 +138,7 @@ class ClientHistory:
         self, steps: int, progress: Progress, *, is_empty_at_first: bool
     ) -> Violation | None:
         budget = Budget(steps)
-        by_key = self._by_key()
+        by_key = self._by_key(budget)
         total = sum(map(len, by_key.values()))
         finished = 0  # the operations on earlier keys
         reported = 0
@@ -206,7 +209,7 @@ class ClientHistory:
             )
         elif event.outcome == "chosen":
             del self._pending[name]
-            if key_of(submitted.command) is not None:
+            if read_command(submitted.command) is not None:
                 self._done.append(replace(submitted, answered=seq, result=event.result))
             elif not result_matches(
                 submitted.command, event.result, KeyValueStore().apply(submitted.command).result
@@ -219,7 +222,7 @@ class ClientHistory:
                 f"the outcome of {submitted.label} is {outcome} instead of chosen or unknown"
             )
 
-    def _by_key(self) -> dict[str, list[Operation]]:
+    def _by_key(self, budget: Budget) -> dict[str, list[Operation]]:
         """Return the operations on each key, in the order of their submission."""
         instances = self._applied.instances
         operations = [
@@ -241,11 +244,38 @@ class ClientHistory:
             if name not in submitted
         ]
         keyed: dict[str, list[Operation]] = defaultdict(list)
-        for operation in sorted(operations, key=lambda operation: operation.called):
-            key = key_of(operation.command)
-            if key is not None:
+        pages = []
+        for operation in operations:
+            if (key := key_of(operation.command)) is not None:
                 keyed[key].append(operation)
+            elif operation.result is not None:
+                pages.append(operation)
+        known = sorted(keyed)
+        for page in pages:
+            for key, read in _reads_in_page(page, known):
+                budget.spend()  # pages times keys could exhaust the memory
+                keyed[key].append(read)
+        for on_key in keyed.values():
+            on_key.sort(key=lambda operation: operation.called)
         return keyed
+
+
+def _reads_in_page(page: Operation, known: list[str]) -> Iterator[tuple[str, Operation]]:
+    """Yield each key in a page's range, and the page as a store of only that key would give it."""
+    _, prefix, start = read_command(page.command) or []
+    verb, *listed = unpack(page.result or "") or [""]
+    if not verb or None in listed:
+        raise NotDecided(f"{page.label} was answered {page.result!r:.60}, which lists no keys")
+    for key in listed:
+        yield key, replace(page, result=pack("keys:", [key]))
+    present = set(listed)
+    last = listed[-1] if verb == "more:" and listed else None
+    for position in range(bisect_left(known, prefix + start), len(known)):
+        key = known[position]
+        if not key.startswith(prefix) or (last is not None and key > last):
+            break
+        if key not in present:
+            yield key, replace(page, result=pack("keys:", []))
 
 
 # --- reporting ------------------------------------------------------------------------

@@ -13,7 +13,8 @@ from typing import Final, NamedTuple, TypeAlias
 from msgspec import Struct
 
 from paxos_engine.roles.history.log import clipped
-from paxos_engine.roles.history.machine import ABSENT, INTEGER_PATTERN, KeyValueStore
+from paxos_engine.roles.history.machine import INTEGER_PATTERN, KeyValueStore
+from paxos_engine.roles.history.store_commands import ABSENT, content_of, read_command
 
 INITIAL_STEP_LIMIT: Final = 1_000
 """Steps spent on each candidate initial state in the first pass; later passes get more."""
@@ -59,9 +60,10 @@ class Operation(Struct, frozen=True, gc=False):
     @property
     def is_read_only(self) -> bool:
         """Whether the command and its result show that the key was not modified."""
-        verb = self.command.split(None, 1)[0]
+        verb = self.command.split(None, 1)[0].removesuffix(":")
         result = self.result or ""
-        return verb == "get" or (verb == "del" and result == ABSENT) or result.startswith("error")
+        is_refused = (verb == "del" and result == ABSENT) or result.startswith("error")
+        return verb in ("get", "keys") or is_refused
 
 
 class Budget:
@@ -181,7 +183,6 @@ class _LinearizationSearch:
     def __init__(self, key: str, operations: list[Operation], budget: Budget) -> None:
         self._key = key
         self._budget = budget
-        self._machine = KeyValueStore()
         self._known = [o for o in operations if o.answered != NEVER]
         # A read without a reply constrains nothing.
         self._unknown = [o for o in operations if o.answered == NEVER and not o.is_read_only]
@@ -241,9 +242,11 @@ class _LinearizationSearch:
 
     def _step(self, content: KeyState, command: str) -> tuple[str, KeyState]:
         self._budget.spend()
-        self._machine.items = {} if content is None else {self._key: content}
-        result = clipped(self._machine.apply(command).result)
-        return result, self._machine.items.get(self._key)
+        machine = KeyValueStore()
+        if content is not None:
+            machine.items[self._key] = content
+        result = clipped(machine.apply(command).result)
+        return result, machine.items.get(self._key)
 
 
 _Move: TypeAlias = tuple[int, int, int, Operation]
@@ -265,13 +268,18 @@ def initial_states(key: str, operations: list[Operation]) -> list[KeyState]:
     starts: list[KeyState] = [None, "(something)"]
     for operation in operations:
         result = operation.result
-        match operation.command.split():
+        match read_command(operation.command):
             case ["get", _] if result is not None:
                 starts.append(result)
-            case ["incr", _] if result is not None and INTEGER_PATTERN.fullmatch(result):
+            case ["get:", _] if result is not None:
+                starts.append(content_of(result))
+            case ["incr" | "incr:", _] if result is not None and INTEGER_PATTERN.fullmatch(result):
                 starts.append(str(int(result) - 1))
-            case ["cas", _, old, _] if result == "ok":
+            case ["cas" | "cas:", _, old, _] if result == "ok":
                 starts.append(old)
-            case ["cas", _, old, _] if result is not None:
-                starts.append(result.removeprefix(f"error: {key} is ").removesuffix(f", not {old}"))
+            case ["cas" | "cas:", _, old, _] if result is not None:
+                found = result.removeprefix(f"error: {key} is ")
+                starts.append(found.removesuffix(f", not {ABSENT if old is None else old}"))
+                if old is None:
+                    starts.append(ABSENT)  # the refusal words this text in its own way
     return list(dict.fromkeys(starts))

@@ -20,6 +20,7 @@ from paxos_engine.roles.clients.sessions import EXPIRED
 from paxos_engine.roles.events import Answered, Applied, Entry, Header, Skipped
 from paxos_engine.roles.history.log import clipped
 from paxos_engine.roles.history.machine import USAGE, KeyValueStore
+from paxos_engine.roles.history.store_commands import pack
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.reader import Recording
@@ -431,18 +432,42 @@ def test_the_initial_value_of_a_key_follows_from_dependent_results() -> None:
 @pytest.mark.parametrize("earlier", [0, 6], ids=["from the start", "after unrecorded commands"])
 def test_every_command_of_the_store_is_linearizable_as_the_store_answers_it(earlier: int) -> None:
     """A new command fails here until `apply`, `initial_states` and `is_read_only` fit it."""
-    for seed in range(300):
+    for seed in range(900):
         rng = random.Random(seed)
         store = KeyValueStore()
         history = ClientHistory()
         for sequence in range(-earlier, 8):
-            arguments = rng.choices(["1", "2", "a", "error"], k=rng.randrange(4))
-            command = " ".join([rng.choice(list(USAGE)), "k", *arguments])
+            verb = rng.choice([*USAGE, "keys"])
+            arguments = rng.choices(["1", "2", "a", "error", "(none)"], k=rng.randrange(4))
+            command = " ".join([verb, "k", *arguments])
+            if seed % 2 and rng.random() < 0.8:
+                texts = rng.choices(["1", "", "error", "(none)", None], k=rng.randrange(3))
+                command = pack(f"{verb}:", ["k", *texts])
             result = store.apply(command).result
             if sequence >= 0:
                 history.do(sequence + 1, command, result)
         entries = [replace(entry, seq=entry.seq + earlier) for entry in history.entries]
         assert check_linearizable([HEADER, *entries]) is None, seed
+
+
+@pytest.mark.parametrize(
+    ("command", "right", "wrong"),
+    [
+        ('get: "a b" (3)', '"(none)"', "(none)"),
+        ('get: "c" (1)', '"1"', '"2"'),
+        ('cas: "a b" (none) "x" (3,-,1)', "error: a b is the text (none), not (none)", "ok"),
+        ('del: "a b" (3)', "ok", "(none)"),
+        ('keys: "" "" (0,0)', 'keys: "a b" "c" (3,1)', 'keys: "a b" (3)'),
+        ('keys: "" "" (0,0)', 'more: "a b" (3)', 'more: "c" (1)'),
+        ('keys: "a" "" (1,0)', 'keys: "a b" (3)', 'keys: "a" "a b" (1,3)'),
+        ('keys: "" "b" (0,1)', 'keys: "c" (1)', 'keys: "a b" "c" (3,1)'),
+    ],
+)
+def test_a_wrong_answer_to_an_exact_command_is_found(command: str, right: str, wrong: str) -> None:
+    for result in (right, wrong):
+        history = ClientHistory().do(1, 'set: "a b" "(none)" (3,6)', "ok").do(2, "set c 1", "ok")
+        violation = check_linearizable([HEADER, *history.do(3, command, result).entries])
+        assert (violation is None) is (result == right)
 
 
 def test_an_own_machine_is_blamed_only_if_all_its_results_were_those_of_the_store() -> None:

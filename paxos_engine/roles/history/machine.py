@@ -9,7 +9,9 @@ import traceback
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple, Protocol
 
+from paxos_engine.roles.history.key_pages import MAX_UNREAD_CHANGES, KeyIndex
 from paxos_engine.roles.history.snapshot import exact_json
+from paxos_engine.roles.history.store_commands import ABSENT, USAGE, read_command
 
 
 class Outcome(NamedTuple):
@@ -95,76 +97,56 @@ def as_outcome(returned: Any) -> Outcome:
 INTEGER_PATTERN: Final = re.compile(r"-?[0-9]{1,18}", re.ASCII)
 """The integers that `incr` accepts: bounded, so that every leader can increment them."""
 
-USAGE: Final = {
-    "set": "set KEY CONTENT",
-    "get": "get KEY",
-    "del": "del KEY",
-    "incr": "incr KEY",
-    "cas": "cas KEY OLD NEW",
-}
-"""The syntax of each command. The key comes first, and only CONTENT may have several words."""
-
-_FORMS: Final = {verb: usage.split() for verb, usage in USAGE.items()}
-
-_COMMAND_PREFIXES: Final = frozenset(word[:3] for word in USAGE)
+_COMMAND_PREFIXES: Final = frozenset(word[:3] for word in (*USAGE, "keys"))
 """A fast check: a value without one of these prefixes is not parsed."""
 
 _KEYS_PER_WRITE: Final = 8
-
-ABSENT: Final = "(none)"
 
 OK: Final = Outcome("ok")
 """The outcome of an opaque value, which changes nothing."""
 
 
 def key_of(command: str) -> str | None:
-    """Return the key that `command` accesses, or None if it does not fit `USAGE`."""
-    words = command.split()
-    return words[1] if words and _fits_usage(words) else None
-
-
-def _fits_usage(words: list[str]) -> bool:
-    form = _FORMS.get(words[0])
-    if form is None:
-        return False
-    return len(words) >= len(form) if form[-1] == "CONTENT" else len(words) == len(form)
+    """Return the one key that `command` accesses; None if it is malformed or lists the keys."""
+    words = read_command(command)
+    return words[1] if words and words[0] != "keys:" else None
 
 
 class KeyValueStore:
     """The default machine: `set k v`, `get k`, `del k`, `incr k`, `cas k old new`.
 
-    Any other value is opaque: it is stored in the log and changes nothing.
+    Each also has an exact form, see `store_commands.py`. Any other value is opaque: it is stored in
+    the log and changes nothing.
     """
 
     def __init__(self) -> None:
         self.items: dict[str, str] = {}
+        self._index: KeyIndex | None = None  # while keys are being listed; only for speed
 
     def apply(self, value: str | bytes) -> Outcome:
         """Apply one command; a result that begins with "error" has changed nothing."""
         if isinstance(value, bytes) or value.lstrip()[:3] not in _COMMAND_PREFIXES:
             return OK
-        words = value.split()
-        if not _fits_usage(words):
-            usage = USAGE.get(words[0])
-            return Outcome(f"error: write {usage}") if usage else OK
-        match words:
-            case ["set", key, _, *_]:
-                _, _, content = value.split(None, 2)  # the content keeps its own spaces
+        match read_command(value):
+            case ["set" | "set:", key, content]:
                 return self._put(key, content, "ok")
             case ["get", key]:
                 return Outcome(self.items.get(key, ABSENT))
-            case ["del", key]:
-                if self.items.pop(key, None) is None:
-                    return Outcome(ABSENT)
-                return Outcome("ok", ((key, None),))
-            case ["incr", key]:
+            case ["get:", key]:
+                return Outcome(f'"{self.items[key]}"' if key in self.items else ABSENT)
+            case ["del" | "del:", key]:
+                return self._delete(key)
+            case ["incr" | "incr:", key]:
                 return self._increment(key)
             case ["cas", key, old, new]:
-                found = self.items.get(key, ABSENT)
-                if found != old:
-                    return Outcome(f"error: {key} is {found}, not {old}")
-                return self._put(key, new, "ok")
-        raise NotImplementedError(USAGE[words[0]])
+                return self._swap(key, self.items.get(key, ABSENT), old, new)
+            case ["cas:", key, old, new]:
+                return self._swap(key, self.items.get(key), old, new)
+            case ["keys:", prefix, start]:
+                self._index = self._index or KeyIndex(self.items)
+                return Outcome(self._index.page(prefix, start))
+        usage = USAGE.get(value.split(None, 1)[0])
+        return Outcome(f"error: write {usage}") if usage else OK
 
     def snapshot(self) -> bytes:
         """Return the keys and their contents."""
@@ -176,6 +158,21 @@ class KeyValueStore:
         if type(items) is not dict or any(type(content) is not str for content in items.values()):
             raise ValueError("keys and texts are what a snapshot of the store holds")
         self.items = items
+        self._index = None
+
+    def _swap(self, key: str, found: str | None, old: str | None, new: str) -> Outcome:
+        if found == old:
+            return self._put(key, new, "ok")
+        shown: dict[str | None, str] = {None: ABSENT}
+        if {found, old} == {None, ABSENT}:
+            shown[ABSENT] = f"the text {ABSENT}"
+        return Outcome(f"error: {key} is {shown.get(found, found)}, not {shown.get(old, old)}")
+
+    def _delete(self, key: str) -> Outcome:
+        if self.items.pop(key, None) is None:
+            return Outcome(ABSENT)
+        self._update_index(key)
+        return Outcome("ok", ((key, None),))
 
     def _increment(self, key: str) -> Outcome:
         found = self.items.get(key, "0")
@@ -185,8 +182,16 @@ class KeyValueStore:
         return self._put(key, counted, counted)
 
     def _put(self, key: str, content: str, result: str) -> Outcome:
+        if key not in self.items:
+            self._update_index(key)
         self.items[key] = content
         return Outcome(result, ((key, content),))
+
+    def _update_index(self, key: str) -> None:
+        if self._index is not None and self._index.unread_changes < MAX_UNREAD_CHANGES:
+            self._index.toggle(key)
+        else:
+            self._index = None
 
 
 def dump_store(store: KeyValueStore) -> bytearray:
