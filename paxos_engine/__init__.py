@@ -46,6 +46,7 @@ if TYPE_CHECKING:
     from paxos_engine.runtime.process import relax_collector
     from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
     from paxos_engine.storage.disk import StorageError
+    from paxos_engine.store import Store
     from paxos_engine.trace.event_text import tell
     from paxos_engine.trace.level import TraceLevel
     from paxos_engine.trace.milestones import instance_of, is_turn
@@ -109,6 +110,7 @@ else:
             "runtime.process": ["relax_collector"],
             "runtime.subscription": ["ChosenCommand", "StateReached", "Subscription"],
             "storage.disk": ["StorageError"],
+            "store": ["Store"],
             "trace.event_text": ["tell"],
             "trace.recording.json_codec": ["TraceFormatError"],
             "trace.level": ["TraceLevel"],
@@ -196,6 +198,7 @@ __all__ = [
     "StateMachineError",
     "StateReached",
     "StorageError",
+    "Store",
     "Subscription",
     "TraceFile",
     "TraceFormatError",

@@ -40,6 +40,7 @@ MAY_IMPORT = {
     "runtime": {*DRIVER_PARTS, "journal", "runner"},
     "simulation": {*DRIVER_PARTS, "journal", "extras"},
     "distributed": {*DRIVER_PARTS, "raw_output", "runtime", "tomlfile"},
+    "store": {"roles", "runtime", "distributed"},
     "scenarios": {
         "roles", "node", "trace", "checks", "faults", "journal", "simulation", "why", "tomlfile",
     },

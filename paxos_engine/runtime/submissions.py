@@ -15,6 +15,7 @@ from typing import Final, TypeAlias
 
 from paxos_engine.node.inputs import Call
 from paxos_engine.roles.clients.client import check_value
+from paxos_engine.roles.clients.typed import misreading
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Waiting
 from paxos_engine.roles.messages import Reply
@@ -68,6 +69,17 @@ class FutureCallback:
             self.future.set_exception(outcome)
 
 
+def callback_for_store(value: str | bytes, callback: OutcomeCallback) -> OutcomeCallback:
+    """Return `callback`, if `value` may go to the built-in store.
+
+    Raises:
+        ValueError: the store would misread the value.
+    """
+    if isinstance(value, str) and (reason := misreading(value)):
+        raise ValueError(f"{reason}; paxos_engine.Store keeps any text exactly")
+    return callback
+
+
 def start_command(callback: OutcomeCallback) -> bool:
     """Call this before a command is sent. If it returns False, drop the cancelled command."""
     return type(callback) is not FutureCallback or callback.start()
@@ -104,11 +116,15 @@ class Submissions:
     Args:
         wake: schedules a `flush`; called when commands are queued and none is scheduled.
         publish: receives a `Waiting` event when the queue backs up, and when it has emptied.
+
+    Attributes:
+        has_store: whether the values go through `callback_for_store`.
     """
 
     def __init__(
         self, wake: Callable[[], None], publish: Callable[[Waiting], None] = lambda event: None
     ) -> None:
+        self.has_store = False
         self._wake = wake
         self._publish = publish
         self._waiting_reported = False  # the last `Waiting` event had a nonzero count
@@ -139,6 +155,8 @@ class Submissions:
             TypeError: it is neither text nor bytes.
         """
         check_value(value)
+        if self.has_store:
+            callback = callback_for_store(value, callback)
         # Later commands rely on the wake-up for the first in the queue.
         call_interruptibly(self._lock, self._enqueue, value, callback, cleanup=self._wake)
 

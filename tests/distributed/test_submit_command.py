@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import json
+import os
 import shlex
+import sys
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 
-from paxos_tui.commands.submit import _Session
+from paxos_engine.roles.clients.typed import parse_words
+from paxos_tui.commands.submit import _refuse_dash_for_input, _Session
 from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster
 
@@ -34,9 +37,14 @@ def test_content_is_stored_as_given(directory: Path, arguments: str, content: st
 @pytest.mark.parametrize(
     ("arguments", "reason"),
     [
-        ('set "my key" 5', "KEY cannot contain spaces"),
-        ('set "" a b', "KEY cannot be empty"),
-        ('cas k "a b"', "OLD cannot contain spaces"),
+        ("'set \"my key\" 5'", "KEY cannot contain spaces"),
+        ('cas k "a b"', "NEW is missing"),
+        ("get a b", "too many words"),
+        ("keys a b", "too many words: write keys [PREFIX]"),
+        ("set x = 1", "leave out the ="),
+        ("set k v --value-file -", "write set KEY --value-file FILE"),
+        ("- --value-file -", "write set KEY --value-file FILE"),
+        ("set k --value-file /no/such/file", "No such file"),
         ("set opt -h", "put -- before the value"),
         ("set opt --help", "put -- before the value"),
         ("set opt 1 --jsno", "'--jsno' looks like an option"),
@@ -75,6 +83,7 @@ def test_lines_of_standard_input_take_effect_in_order(directory: Path, encoding:
     [
         (b"incr m 5", "too many words"),
         (b"set m caf\xe9", "save the input as UTF-8"),
+        (b'set m "cd work', "quote before CONTENT is not closed"),
         pytest.param(b"x" * 60_001, "60,000", id="long value"),
         pytest.param(b" " * 200_000, "100,000", id="long line"),
     ],
@@ -125,3 +134,71 @@ def test_comments_for_another_state_machine_are_reported_once(directory: Path, c
 def test_empty_input_is_reported(directory: Path) -> None:
     result = run("submit", directory, "-", stdin=b"")
     assert (result.exit_code, result.stdout, "input is empty" in result.stderr) == (0, "", True)
+
+
+@pytest.mark.parametrize("text", ['"123"', "`date`", " a\r\n", "", "(none)", "error: x", "=", "#"])
+def test_separate_words_are_stored_exactly(directory: Path, text: str) -> None:
+    assert run("submit", directory, "set", text, text).output == "ok\n"
+    result = run("submit", directory, "get", text, "--json")
+    assert (result.exit_code, json.loads(result.stdout)["result"]) == (0, text)
+
+
+def test_a_value_comes_unchanged_from_a_file_or_standard_input(directory: Path, tmp_path) -> None:
+    text = '\ufeff  "é"\r\ndel f\0\n'
+    (tmp_path / "value").write_bytes(text.encode())
+    run("submit", directory, "set", "f", "--value-file", tmp_path / "value")
+    run("submit", directory, "SET g", "--value-file", "-", stdin=text.encode())
+    for key in "fg":
+        assert json.loads(run("submit", directory, "get", key, "--json").stdout)["result"] == text
+
+
+@pytest.mark.parametrize(
+    ("data", "reason"),
+    [(b"caf\xe9", "not UTF-8 text, from byte 4"), pytest.param(b"x" * 70_000, "60,000", id="long")],
+)
+def test_a_file_that_cannot_be_stored_is_refused(directory: Path, tmp_path, data, reason) -> None:
+    (tmp_path / "value").write_bytes(data)
+    assert reason in mistake("submit", directory, "set", "f", "--value-file", tmp_path / "value")
+
+
+def test_a_dash_as_content_is_refused_while_there_is_input(tmp_path, monkeypatch) -> None:
+    (tmp_path / "input").touch()
+    reader, writer = os.pipe()
+    os.close(writer)
+    for source in (reader, tmp_path / "input"):
+        with open(source) as stdin:
+            monkeypatch.setattr(sys, "stdin", stdin)
+            for words in (["set", "k", "-"], ["set k -"], ["set", "a b", "-"]):
+                with pytest.raises(ValueError, match="--value-file"):
+                    _refuse_dash_for_input(words, parse_words(words))
+            _refuse_dash_for_input(["set k '-'"], "set k -")
+    with open(os.devnull) as stdin:
+        monkeypatch.setattr(sys, "stdin", stdin)
+        _refuse_dash_for_input(["set", "k", "-"], "set k -")
+
+
+def test_keys_are_listed(directory: Path) -> None:
+    for key in ("app/b", "app/a c", "app/d\ne"):
+        run("submit", directory, "set", key, "1")
+    listed = run("submit", directory, "keys", "app/")
+    assert (listed.stdout, "--json" in listed.stderr) == ("app/a c\napp/b\napp/d\u240ae\n", True)
+    assert "app/d\ne" in json.loads(run("submit", directory, "keys", "--json").stdout)
+    assert run("submit", directory, "keys", "nothing").output == ""
+    lines = run("submit", directory, "-", "--json", stdin=b"KEYS 'app/b'")
+    assert json.loads(lines.stdout) == {"line": 1, "outcome": "chosen", "keys": ["app/b"]}
+
+
+@pytest.mark.parametrize("holder", ["a", "(none)", pytest.param("x" * 59_990, id="long")])
+def test_a_refusal_exits_with_3(directory: Path, holder: str) -> None:
+    run("submit", directory, "set", "lock", holder)
+    for words in (["cas", "lock", "(none)", "b"], ["cas lock (none) b"], ["incr", "lock"]):
+        result = run("submit", directory, *words)
+        assert (result.exit_code, result.stdout[:11]) == (3, "error: lock")
+
+
+def test_a_refusal_ends_the_input_but_a_stored_error_does_not(directory: Path) -> None:
+    lines = b"set e error: x\nget e\ndel missing\ncas e a b\ndel e\n"
+    result = run("submit", directory, "-", stdin=lines)
+    assert (result.exit_code, len(result.stdout.splitlines())) == (3, 4)
+    assert "line 4: the store refused it" in result.stderr
+    assert run("submit", directory, "get e").output == "error: x\n"

@@ -17,8 +17,7 @@ def test_the_program_of_the_readme_prints_what_was_chosen(tmp_path: Path) -> Non
     command = [sys.executable, "-c", program]
     done = subprocess.run(command, capture_output=True, text=True, check=True, cwd=tmp_path)
     first, second = done.stdout.splitlines()
-    instance = first.split()[0]
-    assert first == f"{instance} 1 ChosenCommand(instance={instance}, value='incr n')"
+    assert re.fullmatch(r"1 ChosenCommand\(instance=\d+, value='set n 1'\)", first)
     assert second == "2"
     assert not done.stderr
 

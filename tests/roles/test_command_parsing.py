@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import random
-import shlex
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 
-from paxos_engine.roles.clients.typed import is_store_command, parse_value, parse_words
+from paxos_engine.roles.clients.typed import has_open_quote, misreading, parse_value, parse_words
 from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.history.store_commands import is_store_command, read_command
+from tests.roles.any_text import any_text
 
 
 @pytest.mark.parametrize(
@@ -63,20 +62,41 @@ def test_text_that_the_store_would_misread_is_refused(typed: str, reason: str) -
         parse_value(typed)
 
 
-def reading(parse: Callable[[Any], str], text: str | list[str]) -> str:
-    try:
-        return parse(text)
-    except ValueError as error:
-        return f"refused: {error}"
-
-
-def test_words_from_a_shell_are_read_as_the_same_line_in_the_console() -> None:
+def test_words_from_a_shell_are_kept_exactly() -> None:
     rng = random.Random(1)
-    words = ["k", "-5", '"my key"', "'a\tb'", '""', '" a"', '"a "', '"x; get y"', "'a \"b\" c'"]
-    for _ in range(1_000):
+    for _ in range(2_000):
         verb, count = rng.choice([("SET", 2), ("get", 1), ("del", 1), ("incr", 1), ("cas", 3)])
-        line = " ".join([verb, *rng.choices(words, k=rng.randint(0, count))])
-        assert reading(parse_words, shlex.split(line)) == reading(parse_value, line), line
+        words = [any_text(rng) for _ in range(count)]
+        read, *arguments = read_command(parse_words([verb, *words]))
+        if verb == "cas" and words[1] == "(none)":
+            words[1] = None
+        assert (read.removesuffix(":"), arguments) == (verb.lower(), words)
+
+
+@pytest.mark.parametrize(
+    ("line", "is_open"),
+    [
+        ('set k "cd work', True),
+        ("SET 'k' \u201ca", True),
+        ('set k "', True),
+        ('set k "echo \\"hi\\"', True),
+        ('set k "C:\\dir\\"', False),
+        ('set k "a" or b', False),
+        ('set k 5" wide', False),
+        ('say "hello', False),
+    ],
+)
+def test_an_open_quote_before_the_content_is_noticed(line: str, is_open: bool) -> None:
+    assert has_open_quote(line) is is_open
+
+
+def test_a_plain_set_is_refused_if_and_only_if_get_would_not_return_its_content() -> None:
+    rng = random.Random(1)
+    for content in filter(None, (any_text(rng) for _ in range(2_000))):
+        store = KeyValueStore()
+        store.apply(f"set k {content}")
+        is_kept = store.apply("get k").result == content != "(none)"
+        assert bool(misreading(f"set k {content}")) is not is_kept, content
 
 
 @pytest.mark.parametrize(
@@ -85,8 +105,11 @@ def test_words_from_a_shell_are_read_as_the_same_line_in_the_console() -> None:
         (["set k", "a  b"], "set k a  b"),
         (["set", "k", "a b", "c"], "set k a b c"),
         (["set k", "a b", "c"], "set k a b c"),
-        (["set", "k", '"a b"'], "set k a b"),
-        (["get", "k\r"], "get k"),
+        (["set", "k", '"a b"'], 'set k "a b"'),
+        (["get", "k\r"], 'get: "k\r" (2)'),
+        (["Set 'k' a", "b\n"], "set k a b\n"),
+        (["set k '(none)'"], 'set: "k" "(none)" (1,6)'),
+        (["cas k (none) v"], 'cas: "k" (none) "v" (1,-,1)'),
         (["hello", "big world"], "hello big world"),
     ],
 )

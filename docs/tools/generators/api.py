@@ -15,6 +15,7 @@ from docs.tools.docstrings import code, definition, docstring, markdown, paramet
 GROUPS: Final = {
     "Running a cluster": "Cluster ClusterConfig FaultPlan LinkFaults relax_collector",
     "Connecting to processes": "connect Connection",
+    "The key-value store": "Store",
     "Replies and subscriptions": "Reply Subscription ChosenCommand StateReached",
     "State machines": "StateMachine Outcome",
     "Commands without an answer": "OutcomeUnknown NotSent ClusterFailed ResultTooLong",

@@ -16,7 +16,13 @@ from paxos_engine.caller import check_callback, user_path, warn_caller
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.long_results import ResultTooLong
-from paxos_engine.runtime.submissions import BLOCK_ENDS, FutureCallback, is_normal_exit
+from paxos_engine.runtime.submissions import (
+    BLOCK_ENDS,
+    FutureCallback,
+    OutcomeCallback,
+    callback_for_store,
+    is_normal_exit,
+)
 from paxos_engine.runtime.subscription import (
     ENDED,
     ChosenCommand,
@@ -72,6 +78,7 @@ class Connection:
     def __init__(self, spec: ClusterSpec, key: ClusterKey, timeout: float = 10.0) -> None:
         if not timeout > 0:
             raise ValueError(f"timeout is {timeout}: give a positive number of seconds")
+        self.has_store = not spec.machine
         self._spec = spec
         self._key = key
         self._timeout = timeout
@@ -121,12 +128,12 @@ class Connection:
         connection works again.
 
         Raises:
-            ValueError: the value is too large.
+            ValueError: the value is too large, or the built-in store would misread it.
             TypeError: it is neither text nor bytes.
         """
         self._reopen_after_fork()
         callback = FutureCallback(self._submitter.before_wait)
-        self._submitter.submit(value, callback)
+        self._submit(value, callback)
         return callback.future
 
     def submit_then(
@@ -135,7 +142,10 @@ class Connection:
         """Submit a value as `submit` does, and call `told` once, with its outcome."""
         check_callback("told", told)
         self._reopen_after_fork()
-        self._submitter.submit(value, told)
+        self._submit(value, told)
+
+    def _submit(self, value: str | bytes, told: OutcomeCallback) -> None:
+        self._submitter.submit(value, callback_for_store(value, told) if self.has_store else told)
 
     @property
     def unanswered(self) -> int:

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from paxos_engine.roles.clients.client import check_value
-from paxos_engine.roles.history.machine import USAGE
+from paxos_engine.roles.history.store_commands import ABSENT, USAGE, read_command, write_command
 
 _QUOTES: Final = {
     '"': '"',
@@ -30,6 +30,10 @@ _SECOND_COMMAND: Final = re.compile(rf"[;\r\n][^\S\r\n]*(?:{'|'.join(USAGE)})\s"
 
 _COMMENT: Final = re.compile(r"\s#|^#+(?:\s|$)|\s//(?:\s|$)")
 """Matches the start of a comment in CONTENT, but not a colour such as #fff, or a URL."""
+
+_VERB: Final = re.compile(rf"{_PADDING.pattern}({'|'.join(USAGE)})(?!\S)", re.IGNORECASE)
+
+_BEFORE_CONTENT: Final = re.compile(r"\s*(?:set\s+\S+|cas\s+\S+\s+\S+)\s")
 
 
 def parse_value(text: str) -> str:
@@ -53,35 +57,96 @@ def parse_value(text: str) -> str:
 
 
 def parse_words(words: Sequence[str]) -> str:
-    """Return the value for words from which a shell has removed the quotes; see `parse_value`.
+    """Return the value for words that a shell has separated; see `parse_value`.
 
-    The first word may hold several, as in `"set colour" blue`. Each further one is one argument.
+    The first word is read as typed, and may hold several, as in `"set colour" blue`. Each further
+    one is kept exactly. As the old value of `cas`, `(none)` means that the key is missing.
     """
-    first, *rest = words
-    verb, *given = _strip(first).split() or [""]
-    form = USAGE.get(verb.lower(), "").split()
-    names = form[1 + len(given) :]  # of the arguments that the first word does not hold
-    for index, (name, word) in enumerate(zip(names, rest, strict=False)):
-        if name != "CONTENT" or index == len(rest) - 1:  # CONTENT of several words is joined
-            rest[index] = _requote(word.rstrip("\r\n"))
-    return parse_value(" ".join([first, *rest]))
+    verb, typed = _first_word(_strip(words[0]))
+    if len(words) > 1 and verb.lower() in USAGE:
+        verb = verb.lower()
+        arguments: list[str | None] = [*_shell_arguments(verb, typed, words[1:])]
+    else:
+        value = parse_value(" ".join(words))
+        verb, *arguments = read_command(value) or [""]
+        if verb not in USAGE:
+            return value
+    if verb == "cas" and arguments[1] == ABSENT:
+        arguments[1] = None
+    value = write_command(verb, arguments)
+    check_value(value)
+    return value
+
+
+def prefix_to_list(words: Sequence[str]) -> str | None:
+    """Return PREFIX if the words for `parse_words` are `keys [PREFIX]`, and otherwise None."""
+    verb, typed = _first_word(_strip(words[0]))
+    if verb.lower() != "keys":
+        return None
+    prefixes = [*filter(None, _argument("PREFIX", typed) if typed else ()), *words[1:]]
+    if len(prefixes) > 1:
+        raise ValueError("there are too many words: write keys [PREFIX]")
+    return prefixes[0] if prefixes else ""
+
+
+def misreading(value: str) -> str:
+    """Return why the store would not do what the plain command `value` says; empty if it would."""
+    verb = _VERB.match(value)
+    if verb is None:
+        return ""
+    if verb[0].lstrip() not in USAGE:
+        return f"write {verb[1].lower()} in lower case, with no invisible character before it"
+    before = _BEFORE_CONTENT.match(value)
+    content = value[before.end() :] if before else ""
+    if content[:1].isspace():
+        return "the store would drop the white space at the start of the content"
+    if (content if verb[1] == "set" else content.rstrip()) == ABSENT:
+        return f"the content {ABSENT} would look like a missing key"
+    return ""
+
+
+def has_open_quote(text: str) -> bool:
+    """Return whether the content in a typed line opens a quote, and does not close it."""
+    content = _typed_content(text)
+    closing = _QUOTES.get(content[:1])
+    if closing is None or _unquote(content) != content:
+        return False
+    return closing not in content[1:].replace(f"\\{closing}", "")
 
 
 def stores_comment(text: str) -> bool:
     """Return whether a typed line would store what looks like a comment. Quotes show intent."""
+    content = _typed_content(text)
+    return bool(content) and _unquote(content) == content and bool(_COMMENT.search(content))
+
+
+def _typed_content(text: str) -> str:
+    """Return the CONTENT in a typed line, with its quotes; empty unless the verb is `set`."""
     line = _strip(text)
     verb, rest = _first_word(_strip(_unquote(line)) if line else "")
     _, content = _first_word(rest)
-    is_plain = bool(content) and _unquote(content) == content
-    return verb.lower() == "set" and is_plain and bool(_COMMENT.search(content))
+    return content if verb.lower() == "set" else ""
 
 
-def is_store_command(value: str | bytes) -> bool:
-    """Return whether the key-value store reads `value` as a command; others are only ordered."""
-    if not isinstance(value, str):
-        return False
-    verb, _ = _first_word(value)
-    return verb in USAGE
+def _shell_arguments(verb: str, typed: str, words: Sequence[str]) -> list[str]:
+    """Return the arguments of `verb`: those in the text `typed`, and then `words` as they are."""
+    form = USAGE[verb]
+    names = form.split()[1:]
+    arguments = []
+    for name in names:
+        if typed and name != "CONTENT":
+            argument, typed = _argument(name, typed)
+            arguments.append(argument)
+    arguments += [typed, *words] if typed else words
+    if len(arguments) < len(names):
+        raise ValueError(f"{names[len(arguments)]} is missing: write {form}")
+    if len(arguments) == len(names):
+        return arguments
+    if verb != "set":
+        raise ValueError(f"there are too many words: write {form}")
+    content = " ".join(arguments[1:])
+    _check_unquoted(content)
+    return [arguments[0], content]
 
 
 def _arguments(verb: str, rest: str) -> list[str]:
@@ -125,21 +190,17 @@ def _content(text: str) -> str:
     content = _unquote(text)
     if content[:1].isspace():
         raise ValueError("CONTENT cannot begin with a space, even in quotes")
-    if text.startswith(("=", ":=")):
-        raise ValueError("leave out the =, or put CONTENT in quotes to store it")
-    if content == text and _SECOND_COMMAND.search(text):
-        raise ValueError("submit one command at a time, or put CONTENT in quotes")
+    if content == text:
+        _check_unquoted(text)
     return content
 
 
-def _requote(word: str) -> str:
-    """Put back the quotes that a word must have had to be empty or to contain white space."""
-    if word and (word.split() == [word] or _unquote(word) != word):
-        return word
-    for opening, closing in _QUOTES.items():
-        if closing not in word:
-            return f"{opening}{word}{closing}"
-    return f'"{word}"'
+def _check_unquoted(content: str) -> None:
+    """Raise ValueError if CONTENT without quotes looks like a mistake."""
+    if content.startswith(("=", ":=")):
+        raise ValueError("leave out the =, or put CONTENT in quotes to store it")
+    if _SECOND_COMMAND.search(content):
+        raise ValueError("submit one command at a time, or put CONTENT in quotes")
 
 
 def _unquote(text: str) -> str:

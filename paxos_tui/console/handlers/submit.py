@@ -10,8 +10,9 @@ from concurrent.futures import Future
 from functools import partial
 
 from paxos_engine import Cluster, ClusterFailed, NotSent, OutcomeUnknown, Reply, check_value
-from paxos_engine.roles.clients.typed import is_store_command, parse_value, stores_comment
+from paxos_engine.roles.clients.typed import misreading, parse_value, parse_words, stores_comment
 from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.history.store_commands import is_store_command
 from paxos_engine.runtime.long_results import ResultTooLong
 from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.cluster import ClusterHandler
@@ -195,7 +196,8 @@ class SubmitHandler(ClusterHandler):
     def _parse(self, line: str) -> str:
         """Return the value for a typed line. Another state machine gets the line as it is."""
         if self._has_store:
-            return parse_value(line)
+            value = parse_value(line)
+            return parse_words([line]) if misreading(value) else value
         check_value(line)
         return line
 

@@ -1,0 +1,106 @@
+"""The replicated key-value store, as a Python object."""
+
+from __future__ import annotations
+
+import threading
+from typing import TYPE_CHECKING
+
+from paxos_engine.roles.history.key_pages import MAX_KEY_BYTES, list_keys
+from paxos_engine.roles.history.store_commands import content_of, pack, write_command
+from paxos_engine.roles.values import utf8_size
+from paxos_engine.runtime.failures import OutcomeUnknown
+from paxos_engine.runtime.long_results import ResultTooLong
+
+if TYPE_CHECKING:
+    from paxos_engine.distributed.client.connection import Connection
+    from paxos_engine.runtime.cluster import Cluster
+
+
+class NoAnswerInTime(OutcomeUnknown, TimeoutError):
+    """A call of `Store` has waited for its whole `timeout`."""
+
+
+class Store:
+    """The key-value store of a `Cluster` or a `Connection`. Threads may share it.
+
+    Keys and values are any text, and are kept exactly. Anything else raises TypeError. The texts of
+    one call fit if they have up to 59,900 bytes as UTF-8. What does not fit raises ValueError.
+
+    Each call waits for its answer, or raises `OutcomeUnknown` like the future of `submit`. After
+    `timeout` seconds without an answer, that error is a TimeoutError too.
+
+    Raises:
+        ValueError: the cluster has a state machine of your own.
+    """
+
+    def __init__(self, cluster_or_connection: Cluster | Connection, timeout: float = 10.0) -> None:
+        if not hasattr(cluster_or_connection, "has_store"):
+            raise TypeError(f"give a Cluster or a Connection, not {cluster_or_connection!r:.60}")
+        if not cluster_or_connection.has_store:
+            raise ValueError("the cluster has another state machine than the store: use submit")
+        if not timeout > 0:
+            raise ValueError(f"timeout is {timeout}: give a positive number of seconds")
+        self._cluster = cluster_or_connection
+        self._timeout = min(timeout, threading.TIMEOUT_MAX)
+
+    def set(self, key: str, value: str) -> None:
+        """Store `value` under `key`."""
+        _check_texts(key, value)
+        self._request(write_command("set", [key, value]))
+
+    def get(self, key: str) -> str | None:
+        """Return the value of `key`, or None if it is missing."""
+        _check_texts(key)
+        # A plain `get` has the same result for a missing key and the text "(none)".
+        return content_of(self._request(pack("get:", [key])))
+
+    def delete(self, key: str) -> bool:
+        """Delete `key`, and return whether it was there."""
+        _check_texts(key)
+        return self._request(write_command("del", [key])) == "ok"
+
+    def incr(self, key: str) -> int:
+        """Add 1 to the number in `key`, and return the sum. A missing key counts as 0.
+
+        Raises:
+            ValueError: the key holds no whole number of at most 18 digits.
+        """
+        _check_texts(key)
+        result = self._request(write_command("incr", [key]))
+        if result.startswith("error"):
+            raise ValueError(f"{key!r:.60} holds no whole number of at most 18 digits")
+        return int(result)
+
+    def cas(self, key: str, old: str | None, new: str) -> bool:
+        """Set `key` to `new` if it holds `old`, and return whether it did. None means missing."""
+        _check_texts(key, "" if old is None else old, new)
+        try:
+            return self._request(write_command("cas", [key, old, new])) == "ok"
+        except ResultTooLong:  # a refusal repeats the content
+            return False
+
+    def keys(self, prefix: str = "") -> list[str]:
+        """Return the sorted keys that begin with `prefix`.
+
+        Each 60,000 bytes of keys take one command, with a `timeout` of its own. So a key that is
+        set or deleted during the call may or may not be listed.
+        """
+        _check_texts(prefix)
+        return list_keys(prefix, self._request)
+
+    def _request(self, command: str) -> str:
+        future = self._cluster.submit(command)
+        try:
+            return future.result(self._timeout).result
+        except TimeoutError:
+            fate = "was not sent" if future.cancel() else "may still take effect"
+            message = f"no answer within {self._timeout:g} s, and the command {fate}"
+            raise NoAnswerInTime(message) from None
+
+
+def _check_texts(key: str, *values: str) -> None:
+    for text in (key, *values):
+        if not isinstance(text, str):
+            raise TypeError(f"keys and values must be text, not {type(text).__name__}")
+    if (size := utf8_size(key)) > MAX_KEY_BYTES:
+        raise ValueError(f"the key has {size:,} bytes, but the limit is {MAX_KEY_BYTES:,}")
