@@ -28,7 +28,6 @@ MAY_IMPORT = {
     "tomlfile": set(),
     "roles": set(),
     "faults": set(),
-    "aliases": {"journal", "ladder"},
     "wire": {"roles"},
     "storage": {"roles"},
     "trace": {"roles", "faults", "runner"},
