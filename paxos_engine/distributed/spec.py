@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import logging
 import os
 import pkgutil
 import re
@@ -35,7 +34,7 @@ from paxos_engine.roles.assembly.parameters import node_names
 from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine, error_text
 from paxos_engine.runtime.config import MAX_NODES, ClusterConfig, ConfigError
-from paxos_engine.runtime.machine_check import MachineFactory, machine_mistakes
+from paxos_engine.runtime.machine_check import MachineFactory
 from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 CLUSTER_FILE: Final = "cluster.toml"
@@ -43,8 +42,6 @@ MAX_FILE_BYTES: Final = 64 << 10
 MIN_EVENT_BYTES: Final = 64 << 10
 
 _DEFAULTS: Final = ClusterConfig()
-
-_log = logging.getLogger(__name__)
 
 
 class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -237,9 +234,9 @@ class ClusterSpec:
             ConfigError: it cannot be made, or lacks a method.
         """
         try:
-            return MachineFactory(make, self._check_methods)
-        except ConfigError:
-            raise
+            return MachineFactory(make)
+        except ConfigError as error:
+            raise ConfigError(f"{error}{self._name_advice()}") from error
         except (Exception, SystemExit) as error:
             raise self._load_error(error) from error
 
@@ -261,14 +258,6 @@ class ClusterSpec:
             path = own.origin.removesuffix("/__init__.py")
             return f"; another module hides {path}: rename yours, also in {CLUSTER_FILE}"
         return ""
-
-    def _check_methods(self, machine: StateMachine) -> None:
-        for method in ("apply", "snapshot", "restore"):
-            if not callable(getattr(machine, method, None)):
-                problem = f"the machine {self.machine} has no method {method}"
-                raise ConfigError(problem + self._name_advice())
-        for mistake in machine_mistakes(machine):
-            _log.warning("%s", mistake)
 
     def to_toml(self) -> str:
         """Return the text of the cluster file."""

@@ -143,7 +143,7 @@ class Assembly:
         """Call this with the disks open: a machine may use their directory, or empty its files."""
         if self._config.record is not None:  # without disks, only this refuses a second start
             refuse_busy_recording(self._config.record)
-        machine = MachineFactory(self._config.machine)
+        machine = MachineFactory(self._config.machine, len(self.leaders))
         self.disks.admit_machine(machine)
         return machine
 

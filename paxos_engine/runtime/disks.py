@@ -7,18 +7,20 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from paxos_engine.caller import warn_caller
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.history.log import ReplicatedLog
-from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disk_call import DiskCall, read_log_file
-from paxos_engine.runtime.machine_check import END_DOUBT, MachineFactory, restore_doubt
+from paxos_engine.runtime.machine_check import (
+    END_DOUBT,
+    MachineFactory,
+    known_lineage,
+    restore_doubt,
+)
 from paxos_engine.runtime.option_names import for_caller
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.disk import Disk, StorageError
-from paxos_engine.storage.machine_record import KEY_VALUE_STORE, takeover_warning
 from paxos_engine.storage.memory import MemoryDisk
 
 if TYPE_CHECKING:
@@ -59,7 +61,7 @@ class Disks:
                 quorums=(protocol.quorums.phase1, protocol.quorums.phase2),
                 on_node=call.on_node,
                 read_file=read_log_file,
-                machine=KEY_VALUE_STORE if config.machine is KeyValueStore else "",
+                machine=known_lineage(config.machine),
             )
             self._data = call.run(open_data, discard=DataDir.close)
             self._disks.update(self._data.disks)
@@ -74,22 +76,9 @@ class Disks:
         return self._disks[node]
 
     def admit_machine(self, machine: MachineFactory) -> None:
-        """Tell the user if `machine` takes over the data directory of another one.
-
-        Raises:
-            StorageError: it is the key-value store, and the directory belongs to a user's machine.
-        """
-        if self._data is None:
-            return
-        self._data.admit_machine(machine.name)
-        recorded = self._data.recorded_machine
-        if recorded in ("", machine.name):
-            return
-        takeover = takeover_warning(self._data.path, recorded, machine.name)
-        if recorded != KEY_VALUE_STORE:
-            _log.warning("%s", takeover)
-        elif not machine.extends_store:
-            warn_caller(takeover)
+        """Raise StorageError if the data directory belongs to another machine."""
+        if self._data is not None:
+            self._data.admit_machine(machine.lineage)
 
     def guard_restored(self, logs: Iterable[ReplicatedLog]) -> None:
         """Copy the data directory and warn, if a leader seems to have lost its stored state.

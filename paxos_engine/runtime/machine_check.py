@@ -7,10 +7,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from paxos_engine.caller import warn_caller
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
+from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE
 
 _ARGUMENTS: Final = {"apply": ("value",), "snapshot": (), "restore": ("snapshot",)}
@@ -20,28 +20,32 @@ END_DOUBT: Final = "set self.restored to False in __init__() and to True in rest
 """What ends a false `restore_doubt`. A restart does not, if the snapshot shrinks every time."""
 
 
-def _warn_of_mistakes(machine: StateMachine) -> None:
-    for mistake in machine_mistakes(machine):
-        warn_caller(mistake)
-
-
 class MachineFactory:
-    """Makes state machines. The first is made at once and given to `check`, so lock the data first.
+    """Makes state machines. The first `count` are made and checked at once, so lock the data first.
 
-    That one is also the first to be handed out, because a program may count or keep its machines.
+    They are also the first to be handed out, because a program may count or keep its machines.
+
+    Raises:
+        ConfigError: a method cannot be called, or `make` returns one object twice.
     """
 
-    def __init__(
-        self,
-        make: Callable[[], StateMachine],
-        check: Callable[[StateMachine], None] = _warn_of_mistakes,
-    ) -> None:
+    def __init__(self, make: Callable[[], StateMachine], count: int = 1) -> None:
         self._make = make
         first = make()
-        self._unused = [first]
-        self.name = machine_name(first)
-        self.extends_store = isinstance(first, KeyValueStore)
-        check(first)
+        self.lineage = lineage_of(type(first))
+        self.name = self.lineage[0]
+        for method, arguments in _ARGUMENTS.items():
+            if problem := _call_problem(first, method):
+                raise ConfigError(
+                    f"the machine {self.name} {problem}: write"
+                    f" def {method}({', '.join(('self', *arguments))})"
+                )
+        self._unused = [first, *(make() for _ in range(count - 1))]
+        if len({id(machine) for machine in self._unused}) < count:
+            raise ConfigError(
+                f"the leaders would share one {type(first).__name__}, and each would apply every"
+                " command to it: give the class as machine, or a function that makes a new object"
+            )
 
     def install(self, protocol: ProtocolConfig) -> ProtocolConfig:
         """Return `protocol` with this factory in place of a user's own."""
@@ -51,28 +55,25 @@ class MachineFactory:
 
     def __call__(self) -> StateMachine:
         """Return a machine that nobody uses yet."""
-        return self._unused.pop() if self._unused else self._make()
+        return self._unused.pop(0) if self._unused else self._make()
 
 
-def machine_name(machine: object) -> str:
-    """Return the name under which a data directory records a machine."""
-    kind = type(machine)
+def machine_name(kind: type) -> str:
+    """Return the name under which a data directory records a class of machines."""
     return KEY_VALUE_STORE if kind is KeyValueStore else f"{kind.__module__}:{kind.__qualname__}"
 
 
-def machine_mistakes(machine: StateMachine) -> list[str]:
-    """Return a line for each method of a machine that cannot be called."""
-    problems = {method: _call_problem(machine, method) for method in _ARGUMENTS}
-    consequences = {
-        "apply": "every leader will break at the first command",
-        "snapshot": "every leader will break at its first snapshot",
-        "restore": "no leader can start from a snapshot",
-    }
-    return [
-        f"{type(machine).__name__}.{method}() {problem}, so {consequences[method]}"
-        for method, problem in problems.items()
-        if problem
-    ]
+def lineage_of(kind: type) -> tuple[str, ...]:
+    """Return the name of a class, and then those of its base classes."""
+    return tuple(map(machine_name, kind.__mro__))
+
+
+def known_lineage(make: Callable[[], object]) -> tuple[str, ...]:
+    """Return the lineage of what `make` makes, or nothing if only a call would show it."""
+    if not isinstance(make, type):
+        return ()
+    may_make_another: bool = make.__new__ is not object.__new__  # type: ignore[comparison-overlap]
+    return () if may_make_another else lineage_of(make)
 
 
 def restore_doubt(log: ReplicatedLog) -> str:
@@ -92,13 +93,13 @@ def _call_problem(machine: StateMachine, name: str) -> str:
     # A class that derives from the protocol inherits its empty methods.
     is_placeholder = getattr(method, "__func__", None) is getattr(StateMachine, name)
     if not callable(method) or is_placeholder:
-        return "is missing"
+        return f"has no method {name}"
     if inspect.iscoroutinefunction(method):
-        return "is async"
+        return f"has an async method {name}"
     try:
         inspect.signature(method, follow_wrapped=False).bind(*_ARGUMENTS[name])
     except TypeError:
-        return f"cannot be called as {name}({', '.join(_ARGUMENTS[name])})"
+        return f"has a method {name} with other parameters"
     except ValueError:  # a method in C may have no signature
         pass
     return ""

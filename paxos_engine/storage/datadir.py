@@ -112,11 +112,8 @@ class DataDir:
         device: replaces the system calls, for fault injection.
         on_node: told whose directory is used next while opening; "" for no particular node.
         read_file: see `DurableDisk`.
-        machine: the name of the state machine that will run; see `machine_record`. If it is empty,
-            `admit_machine` gives it later.
-
-    Attributes:
-        recorded_machine: the machine that the directory belongs to; empty if that is not known.
+        machine: the lineage of the state machine that will run; see `machine_record`. If it is
+            empty, `admit_machine` gives it later.
 
     Raises:
         StorageError: the directory cannot be used.
@@ -134,10 +131,10 @@ class DataDir:
         device: Device | None = None,
         on_node: Callable[[str], None] = lambda node: None,
         read_file: Callable[[Path], bytes] = Path.read_bytes,
-        machine: str = machine_record.KEY_VALUE_STORE,
+        machine: Sequence[str] = (machine_record.KEY_VALUE_STORE,),
     ) -> None:
         self._anchor = AnchoredPath(path)
-        self.recorded_machine = ""
+        self._recorded_machine = ""  # empty if it is not known
         self._machine = machine
         self._is_new = False
         self.disks: dict[str, Disk] = {}
@@ -187,21 +184,18 @@ class DataDir:
         """Return any anomaly found when the node's disk was opened, or ""."""
         return self._notes.get(node, "")
 
-    def admit_machine(self, machine: str) -> None:
-        """Name the machine that will run. Raises StorageError if it would erase a user's state."""
-        self._machine = machine
-        if machine == machine_record.KEY_VALUE_STORE:
-            remedy = "open it from Python with ClusterConfig(machine=...), or use another directory"
-            machine_record.refuse_own_machine(self.path, self.recorded_machine, remedy)
+    def admit_machine(self, lineage: Sequence[str]) -> None:
+        """Name the machine that will run. Raises StorageError if it would erase another's state."""
+        self._machine = lineage
+        machine_record.refuse_other_machine(self.path, self._recorded_machine, lineage)
 
     def record_machine(self) -> None:
-        """Record the machine, once it has shown that it reads the history. Raises OSError.
+        """Record the first machine that has shown that it reads the history. Raises OSError.
 
         The key-value store is recorded only in a new directory. One without a record may be a
         user's, and opened by mistake.
         """
-        is_owner = self._is_new or self._machine != machine_record.KEY_VALUE_STORE
-        if is_owner and self._machine != self.recorded_machine:
+        if not self._recorded_machine and (self._is_new or not self._runs_store):
             self._write_machine()
 
     def keep_copy(self, name: str) -> Path:
@@ -283,6 +277,10 @@ class DataDir:
     def _nodes(self) -> list[str]:
         return [*self._leaders, *self._acceptors]
 
+    @property
+    def _runs_store(self) -> bool:
+        return bool(self._machine) and self._machine[0] == machine_record.KEY_VALUE_STORE
+
     def _visit(self, nodes: Iterable[str]) -> Iterator[str]:
         """Yield `nodes`, and tell `on_node` of each."""
         for node in nodes:
@@ -303,7 +301,7 @@ class DataDir:
             for leftover in [*log_files(directory), *temp_files(directory)]:
                 self._device.unlink(leftover)
             self.disks[node] = self._disk(node, create=True)
-        if self._machine:
+        if self._runs_store:
             self._write_machine()
         self._write_manifest("ready")
         self._is_new = True
@@ -331,8 +329,8 @@ class DataDir:
         write_manifest(self.path, manifest, self._device)
 
     def _write_machine(self) -> None:
-        machine_record.write_machine(self.path, self._machine, self._device)
-        self.recorded_machine = self._machine
+        machine_record.write_machine(self.path, self._machine[0], self._device)
+        self._recorded_machine = self._machine[0]
 
     # --- an existing cluster -------------------------------------------------------------
 
@@ -359,8 +357,9 @@ class DataDir:
         if found.state == "creating":
             self._refuse_if_used()
             return None
-        self.recorded_machine = machine_record.read_machine(self.path)
-        self.admit_machine(self._machine)
+        self._recorded_machine = machine_record.read_machine(self.path)
+        if self._machine:
+            self.admit_machine(self._machine)
         if (found.leaders, found.acceptors) != (self._leaders, self._acceptors):
             leaders = len(found.leaders)
             acceptors = len(found.acceptors)

@@ -1,12 +1,12 @@
 """The file that says which state machine the history in a data directory belongs to.
 
 Any machine replaces the stored state at its next snapshot, so a wrong one destroys data. The record
-is not part of the manifest: earlier versions can still open the directory, and a user who means to
-change the machine can remove it.
+is a file of its own, so that a user can edit it after renaming a class.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
@@ -20,6 +20,9 @@ KEY_VALUE_STORE: Final = "the key-value store"
 """The name of the built-in machine. That of a user's machine is `module:Class`."""
 
 MAX_NAME_BYTES: Final = 400
+
+_SCRIPT_MODULES: Final = frozenset({"__main__", "__mp_main__"})
+"""What any module is called while it runs as a script, or in a child of `multiprocessing`."""
 
 
 def read_machine(directory: Path) -> str:
@@ -41,19 +44,43 @@ def write_machine(directory: Path, name: str, device: Device) -> None:
     write_atomically(directory / NAME, f"{name}\n".encode(errors="replace"), device)
 
 
-def refuse_own_machine(directory: Path, recorded: str, remedy: str) -> None:
-    """Raise StorageError with `remedy` if `recorded`, from `read_machine`, is a user's machine."""
-    if recorded and recorded != KEY_VALUE_STORE:
-        raise StorageError(
-            f"{directory} belongs to the state machine {recorded}, whose state the key-value store"
-            f" would erase: {remedy}. To use the key-value store anyway, remove {directory / NAME}"
-        )
+def is_machine_of(recorded: str, lineage: Sequence[str]) -> bool:
+    """Return whether a machine may continue the history of the `recorded` one.
+
+    `lineage` has the name of its class, and then those of the base classes.
+    """
+    return not recorded or any(_is_same_class(recorded, name) for name in lineage)
 
 
-def takeover_warning(directory: Path, recorded: str, machine: str) -> str:
-    """Return the warning for a user's machine that continues the history of the `recorded` one."""
+def refuse_other_machine(directory: Path, recorded: str, lineage: Sequence[str]) -> None:
+    """Raise StorageError unless the machine with this `lineage` may open a data directory."""
+    if is_machine_of(recorded, lineage):
+        return
+    machine = lineage[0]
+    if machine == KEY_VALUE_STORE:
+        remedy = "open it from Python with ClusterConfig(machine=...), or use another directory"
+        way_on = f"To use the key-value store anyway, remove {directory / NAME}"
+    else:
+        remedy = "give each machine a directory of its own"
+        way_on = f"{when_to_take_over(recorded)}, change {directory / NAME} to say {machine}"
+    raise StorageError(f"{directory} {belongs_to(recorded, machine)}: {remedy}. {way_on}")
+
+
+def belongs_to(recorded: str, machine: str) -> str:
+    """Return the words, after their subject, for data that `machine` must not take over."""
     owner = recorded if recorded == KEY_VALUE_STORE else f"the state machine {recorded}"
-    return (
-        f"{directory} was made for {owner}, and {machine} takes it over: its next snapshot keeps"
-        " only as much of the stored state as it understands"
-    )
+    return f"belongs to {owner}, whose state {machine} would erase"
+
+
+def when_to_take_over(recorded: str) -> str:
+    """Return the condition on which another machine may continue the `recorded` one."""
+    if recorded == KEY_VALUE_STORE:
+        return "If yours reads the store's commands and snapshots"
+    return "If you have only renamed or moved the class"
+
+
+def _is_same_class(one: str, other: str) -> bool:
+    module, _, name = one.partition(":")
+    other_module, _, other_name = other.partition(":")
+    is_in_script = not _SCRIPT_MODULES.isdisjoint((module, other_module))
+    return name == other_name and (module == other_module or is_in_script)

@@ -67,9 +67,12 @@ _phase1_option, _phase2_option = _QUORUM_OPTIONS
     is_flag=True,
     help="With --from: go on from too few disks, although answered commands may be missing.",
 )
-def init(
-    directory: Path, hosts: tuple[str, ...], source: Path | None, accept_loss: bool, **options: Any
-) -> None:
+@click.option(
+    "--accept-other-machine",
+    is_flag=True,
+    help="With --from: let --machine continue the history of another class, as after a rename.",
+)
+def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options: Any) -> None:
     """Create a cluster whose nodes run as processes.
 
     This writes cluster.toml and the secret cluster.key into DIR. Copy both to every machine that
@@ -80,17 +83,16 @@ def init(
     if hosts and not merge_lists(hosts):
         raise click.UsageError("--hosts is empty: name the machines, or leave it out")
     if source is not None and _is_backup(source):
-        if accept_loss:
+        if options.pop("accept_loss"):
             raise click.UsageError("--accept-loss is for a directory: a backup must be whole")
         _restore(directory, source, hosts=merge_lists(hosts), **options)
         return
     if source is not None:
-        _init_successor(
-            directory, source, hosts=merge_lists(hosts), accept_loss=accept_loss, **options
-        )
+        _init_successor(directory, source, hosts=merge_lists(hosts), **options)
         return
-    if accept_loss:
-        raise click.UsageError("--accept-loss needs --from OLD")
+    for name in ("accept_loss", "accept_other_machine"):
+        if options.pop(name):
+            raise click.UsageError(f"--{name.replace('_', '-')} needs --from OLD")
     with one_line_errors():
         spec = plan_cluster(directory, hosts=merge_lists(hosts), **options)
         write_cluster(spec)

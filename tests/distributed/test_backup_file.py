@@ -162,10 +162,12 @@ def test_a_backup_imports_only_the_machine_that_the_user_names(
     file = saved(tmp_path, written(spec=replace(SPEC, machine="named_in_backup:M")))
     init = ("init", tmp_path / "new", "--from", file)
     assert "give --machine named_in_backup:M" in mistake(*init)
-    assert "give --machine named_in_backup:M" in mistake(*init, "--machine", "other:M")
+    other = ("--machine", "tests.runtime.mistakes:Total")
+    assert "belongs to the state machine named_in_backup:M" in mistake(*init, *other)
     assert "cannot be loaded: OSError: imported" in mistake(*init, "--machine", "named_in_backup:M")
     saved(tmp_path, written())
-    assert "leave out --machine" in mistake(*init, "--machine", "named_in_backup:M")
+    assert "leave out --machine" in mistake(*init, *other)
+    assert not (tmp_path / "new").exists()
 
 
 def test_a_restored_cluster_has_the_settings_but_not_the_hosts_or_the_key(tmp_path: Path) -> None:

@@ -19,8 +19,8 @@ from tests.distributed.harness import LocalCluster
         ("time.py", "time:Queue", r"another module hides .*time\.py: rename yours, .*"),
         ("email/__init__.py", "email.shop:Queue", r"another module hides .*email: rename .*"),
         ("other.py", "shop.py:Queue", "install it, or put it in .*"),
-        ("shop.py", "shop:Queue", "has no method apply"),
-        ("shop.py", "queue:Queue", "has no method apply"),
+        ("shop.py", "shop:Queue", "has no method apply: write def apply.self, value."),
+        ("shop.py", "queue:Queue", "has no method apply: write def apply.self, value."),
         ("shop.py", "shops:Queue", "install it, or put it in .*"),
     ],
 )

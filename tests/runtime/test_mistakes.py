@@ -7,7 +7,6 @@ import re
 import subprocess
 import sys
 import threading
-import warnings
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
@@ -124,24 +123,27 @@ async def restore_later(self, snapshot):
 
 
 @pytest.mark.parametrize(
-    ("methods", "warning"),
+    ("methods", "problem"),
     [
-        ({"snapshot": b""}, r"snapshot\(\) is missing"),
-        ({"restore": None}, r"restore\(\) is missing"),
-        ({"restore": StateMachine.restore}, r"restore\(\) is missing"),
-        ({"restore": lambda self: None}, r"restore\(\) cannot be called as restore\(snapshot\)"),
-        ({"restore": restore_later}, r"restore\(\) is async"),
+        ({"snapshot": b""}, r"no method snapshot: write def snapshot\(self\)"),
+        ({"restore": None}, "no method restore"),
+        ({"restore": StateMachine.restore}, "no method restore"),
+        ({"restore": lambda self: None}, r"other parameters: write def restore\(self, snapshot\)"),
+        ({"restore": restore_later}, "an async method restore"),
     ],
 )
-def test_a_machine_that_cannot_take_snapshots_is_warned_of_and_still_runs(methods, warning):
-    with warnings.catch_warnings(record=True, action="always") as warned:
-        cluster = Cluster(ClusterConfig(machine=type("Mine", (Total,), methods)))
-    cluster.stop()
-    assert [found.filename for found in warned] == [__file__]
-    with pytest.warns(RuntimeWarning, match=f"Mine.{warning}"):
-        cluster = new_cluster(cluster.config)
-    with cluster:
-        assert cluster.submit("2").result().result == "2"
+def test_a_machine_that_cannot_take_snapshots_is_refused(methods, problem):
+    with pytest.raises(ConfigError, match=f"Mine has .*{problem}"):
+        Cluster(ClusterConfig(machine=type("Mine", (Total,), methods)))
+
+
+def test_leaders_do_not_share_one_machine(tmp_path):
+    mine = Total()
+    with pytest.raises(ConfigError, match="would share one Total"):
+        Cluster(ClusterConfig(machine=lambda: mine, record=tmp_path / "run.jsonl"))
+    assert list(tmp_path.iterdir()) == []
+    with new_cluster(ClusterConfig(leaders=1, machine=lambda: mine)) as cluster:
+        assert cluster.submit("2").result().result == str(mine.total) == "2"
 
 
 def test_the_check_makes_no_machine_of_its_own():
@@ -290,12 +292,12 @@ def test_a_program_without_logging_shows_a_violation():
     assert done.stderr == done.stdout != ""
 
 
-def test_a_cluster_of_processes_logs_the_mistakes_of_its_machine(tmp_path, caplog, monkeypatch):
+def test_a_cluster_of_processes_refuses_the_same_machines(tmp_path, monkeypatch):
     monkeypatch.setattr(Total, "snapshot", lambda self, file: None)
     monkeypatch.setattr(sys, "path", sys.path.copy())
     spec = plan_cluster(tmp_path, machine="tests.runtime.mistakes:Total")
-    spec.make_first_machine(spec.load_machine())
-    assert "Total.snapshot() cannot be called as snapshot()" in caplog.text
+    with pytest.raises(ConfigError, match="Total has a method snapshot with other parameters"):
+        spec.make_first_machine(spec.load_machine())
 
 
 @pytest.mark.slow

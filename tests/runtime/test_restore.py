@@ -116,6 +116,8 @@ class Slotted:
 
 
 def run(machine, data_dir, *commands):
+    """Return the last result. The classes stand for versions of one, so none is recorded."""
+    (data_dir / "state-machine.txt").unlink(missing_ok=True)
     config = ClusterConfig(acceptors=1, machine=machine, data_dir=data_dir, snapshot_every=1)
     with new_cluster(config) as cluster:
         results = [cluster.submit(command).result().result for command in commands]

@@ -1,8 +1,11 @@
-"""A data directory knows its state machine, so that the key-value store cannot erase its state."""
+"""A data directory knows its state machine, so that no other one can erase its state."""
 
 import errno
 import random
+import re
+from contextlib import nullcontext
 from functools import partial
+from pathlib import Path
 
 import pytest
 
@@ -12,14 +15,25 @@ from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_engine.storage import machine_record
 from paxos_engine.storage.manifest import read_manifest
 from tests.runtime.driving import new_cluster
-from tests.runtime.mistakes import Total, warns_once
+from tests.runtime.mistakes import Total
 from tests.tui.command import call
 
 TOTAL = "tests.runtime.mistakes:Total"
 
 
-class Renamed(Total):
-    """The same machine under another name."""
+def copy_of_total(name):
+    """Return a class that is called `name`, with the code of `Total` but unrelated to it."""
+    module, _, qualified_name = name.partition(":")
+    methods = {method: getattr(Total, method) for method in ("apply", "snapshot", "restore")}
+    return type(qualified_name, (), {"__module__": module, "total": 0, **methods})
+
+
+RENAMED = f"{__name__}:Renamed"
+Renamed = copy_of_total(RENAMED)
+
+
+class Subclass(Total):
+    """Another name, for a machine that knows the state of `Total`."""
 
 
 class LargerStore(KeyValueStore):
@@ -84,13 +98,66 @@ def test_run_says_how_to_go_on_and_that_works(data):
     assert call(*command, "--leaders", "1", "--acceptors", "1").returncode == 0
 
 
-def test_a_renamed_class_opens_its_data_and_both_names_are_logged_once(data, caplog):
+@pytest.mark.parametrize("owner", [KeyValueStore, Total])
+def test_another_class_is_refused_before_anything_is_written(data, owner):
+    answer(data, "2", owner)
+    before = files_in(data.parent)
+    with pytest.raises(StorageError, match=f"whose state {RENAMED} would erase"):
+        Cluster(config_of(data, Renamed, record=data.parent / "run.jsonl"))
+    assert files_in(data.parent) == before
+    with pytest.raises(StorageError, match=f"whose state {RENAMED} would erase"):
+        Cluster(config_of(data, partial(Renamed)))
+
+
+def test_a_renamed_class_opens_its_data_after_the_advised_edit(data, caplog):
     answer(data, "2", Total, snapshot_every=1)
+    with pytest.raises(StorageError) as refusal:
+        answer(data, "3", Renamed)
+    file, name = re.search(r"change (\S+) to say (\S+)$", str(refusal.value)).groups()
+    Path(file).write_text(f"{name}\r\n", encoding="utf-8-sig")
     assert answer(data, "3", Renamed) == "5"
-    assert machine_record.read_machine(data) == f"{__name__}:Renamed"
-    assert answer(data, "1", Renamed) == "6"
-    (message,) = caplog.messages
-    assert f"{TOTAL}, and {__name__}:Renamed takes it over" in message
+    assert caplog.messages == []
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "is_same"),
+    [
+        ("__main__:Shop", "shop:Shop", True),
+        ("__main__:Shop", "__mp_main__:Shop", True),
+        ("__mp_main__:Shop", "app.shop:Shop", True),
+        ("orders:Machine", "visits:Machine", False),
+        ("__main__:Orders", "__main__:Visits", False),
+    ],
+)
+def test_a_class_is_the_same_whether_its_module_is_run_or_imported(tmp_path, one, other, is_same):
+    for data, first, second in ((tmp_path / "a", one, other), (tmp_path / "b", other, one)):
+        answer(data, "2", copy_of_total(first))
+        with nullcontext() if is_same else pytest.raises(StorageError, match="belongs to"):
+            assert answer(data, "3", copy_of_total(second)) == "5"
+        assert machine_record.read_machine(data) == first
+
+
+@pytest.mark.parametrize(("base", "subclass"), [(Total, Subclass), (KeyValueStore, LargerStore)])
+def test_a_subclass_opens_the_data_and_leaves_the_name_alone(data, base, subclass):
+    answer(data, "2", base)
+    recorded = machine_record.read_machine(data)
+    answer(data, "0", subclass)
+    assert machine_record.read_machine(data) == recorded
+    answer(data, "0", base)
+
+
+def test_a_base_class_does_not_open_the_data_of_its_subclass(data):
+    answer(data, "incr n", LargerStore)
+    with pytest.raises(StorageError, match="LargerStore"):
+        answer(data, "incr n")
+
+
+def test_a_class_that_makes_another_one_counts_as_that(data):
+    class Chooses:
+        def __new__(cls):
+            return Total()
+
+    assert [answer(data, "2", Chooses) for _ in range(2)] == ["2", "4"]
 
 
 def test_a_function_that_makes_the_store_counts_as_the_store(data, caplog):
@@ -118,15 +185,6 @@ def test_a_machine_that_cannot_read_the_history_is_not_recorded(data):
     assert answer(data, "incr n") == "2"
 
 
-def test_a_machine_that_takes_over_the_stores_directory_is_warned(data):
-    answer(data, "2")
-    with warns_once("was made for the key-value store"):
-        Cluster(config_of(data, Total)).stop()
-    assert answer(data, "incr n", LargerStore) == "1"
-    with pytest.raises(StorageError, match="LargerStore"):
-        answer(data, "incr n")
-
-
 def test_a_record_that_cannot_be_written_does_not_keep_the_cluster_down(data, monkeypatch, caplog):
     def fail(*arguments):
         raise OSError(errno.ENOSPC, "No space left on device")
@@ -146,7 +204,6 @@ def test_a_damaged_record_still_refuses_the_store_in_one_printable_line(data):
         with pytest.raises(StorageError, match="belongs to the state machine") as refusal:
             Cluster(config_of(data))
         assert str(refusal.value).isprintable()
-    assert answer(data, "3", Total) == "5"
 
 
 def test_a_successor_needs_the_machine_too(data, tmp_path):
@@ -176,7 +233,7 @@ def test_an_edit_of_the_cluster_file_does_not_give_a_successor_the_store(data, t
     ("has_record", "options", "warning"),
     [
         (True, [], ""),
-        (True, ["--machine", TOTAL], "was made for the key-value store"),
+        (True, ["--machine", TOTAL, "--accept-other-machine"], ""),
         (False, [], "assuming the key-value store"),
         (False, ["--machine", TOTAL], ""),
     ],
@@ -191,11 +248,23 @@ def test_a_successor_warns_only_of_what_may_be_wrong(data, has_record, options, 
     assert bool(done.stderr) == bool(warning)
 
 
-def test_a_successor_names_both_classes_and_a_restore_without_effect(data, monkeypatch):
-    answer(data, "20", Total, snapshot_every=1)
-    monkeypatch.setattr(Renamed, "restore", lambda self, snapshot: None)
-    renamed = f"{__name__}:Renamed"
-    done = call("init", str(data.parent / "new"), "--from", str(data), "--machine", renamed)
-    assert done.returncode == 0
-    assert f"{TOTAL}, and {renamed} takes it over" in done.stderr
-    assert "Renamed.restore() had no effect" in done.stderr
+@pytest.mark.parametrize("owner", [KeyValueStore, Total])
+def test_a_successor_takes_another_class_only_with_the_option(data, tmp_path, owner):
+    answer(data, "2", owner)
+    before = files_in(tmp_path)
+    command = ["init", str(tmp_path / "new"), "--from", str(data), "--machine", RENAMED]
+    refused = call(*command)
+    assert refused.returncode == 2
+    (line,) = refused.stderr.splitlines()
+    assert f"whose state {RENAMED} would erase" in line
+    assert files_in(tmp_path) == before
+    done = call(*command, line.split()[-1])
+    assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_a_successor_of_processes_takes_a_subclass_but_no_other_class(data, tmp_path):
+    answer(data, "2", Total)
+    call("init", str(tmp_path / "old"), "--from", str(data), "--machine", TOTAL)
+    command = ["init", str(tmp_path / "new"), "--from", str(tmp_path / "old"), "--machine"]
+    assert "--accept-other-machine" in call(*command, RENAMED).stderr
+    assert call(*command, f"{__name__}:Subclass").returncode == 0

@@ -49,18 +49,26 @@ MAX_EMPTY_INSTANCES: Final = 10_000_000
 _NUMBER: Final = ProposalNumber(1, 1)
 
 
-def restore_cluster(directory: Path, backup: Backup, **options: Any) -> Successor:
+def restore_cluster(
+    directory: Path, backup: Backup, *, accept_other_machine: bool = False, **options: Any
+) -> Successor:
     """Create a cluster with a new id and key from `backup`.
 
     `options` are those of `plan_cluster`. Omitted ones are the original's, except for the hosts and
-    the state machine: a file must not decide whom we call or what we import.
+    the state machine: a file must not decide whom we call or what we import. With
+    `accept_other_machine`, a user's machine may have another name than the original's.
 
     Raises:
         ConfigError: an option, the directory or the state machine does not fit.
         StorageError: the history is invalid, or a write failed.
     """
     given = given_options(options)
-    _check_machine(backup.spec.machine, given.get("machine", ""), directory)
+    if (original := backup.spec.machine) and "machine" not in given:
+        raise ConfigError(
+            f"the backup is of the state machine {original}: if you trust that code, install it or"
+            f" put it in {directory}, and give --machine {original}"
+        )
+    recorded = "" if accept_other_machine else backup.spec.identity["machine"]
     with storage_errors(directory), handing_over(directory, service_user(directory)):
         spec, warnings = _plan(directory, backup.spec, given)
         spec = resume(spec)
@@ -69,7 +77,7 @@ def restore_cluster(directory: Path, backup: Backup, **options: Any) -> Successo
         history = history_of(backup)
         anchor = AnchoredPath(directory)  # the machine may call chdir
         try:
-            doubts = try_machine(spec, directory, history)
+            doubts = try_machine(spec, directory, history, recorded)
         except StateMachineError as error:
             raise ConfigError(f"{error}; use the code that the original cluster ran") from error
         target = replace(spec, directory=anchor.path)
@@ -111,17 +119,6 @@ def history_of(backup: Backup) -> History:
     body = SnapshotBody.of(backup.state.state, sessions)
     # The state hash is a chain, which may begin anywhere as long as all leaders agree.
     return History(Snapshot(base, secrets.token_hex(8), body), entries, backup.instance)
-
-
-def _check_machine(original: str, given: str, directory: Path) -> None:
-    if given == original:
-        return
-    if not original:
-        raise ConfigError("the backup is of the key-value store: leave out --machine")
-    raise ConfigError(
-        f"the backup is of the state machine {original}: if you trust that code, install it or put"
-        f" it in {directory}, and give --machine {original}"
-    )
 
 
 def _plan(

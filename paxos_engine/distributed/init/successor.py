@@ -44,14 +44,15 @@ from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.roles.history.machine import StateMachineError
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.runtime.machine_check import restore_doubt
+from paxos_engine.runtime.machine_check import known_lineage, restore_doubt
 from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.device import SystemDevice, make_directory, sync_tree, write_atomically
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.machine_record import (
     KEY_VALUE_STORE,
-    refuse_own_machine,
-    takeover_warning,
+    belongs_to,
+    is_machine_of,
+    when_to_take_over,
 )
 from paxos_engine.storage.wal import log_files
 from paxos_engine.system_files import without_system_files
@@ -73,12 +74,18 @@ class Successor:
 
 
 def create_successor(
-    directory: Path, source: Path, *, accept_loss: bool = False, **options: Any
+    directory: Path,
+    source: Path,
+    *,
+    accept_loss: bool = False,
+    accept_other_machine: bool = False,
+    **options: Any,
 ) -> Successor:
     """Create the successor of the cluster at `source`, and retire that one.
 
     `options` are those of `plan_cluster`. Omitted ones are inherited from the old cluster.
     With `accept_loss`, too few disks will do, if they have the beginning of the history.
+    With `accept_other_machine`, a user's machine may have another name than the old one.
 
     Raises:
         ConfigError: an option, a directory or the state machine does not fit.
@@ -103,10 +110,11 @@ def create_successor(
             )
         history = _recover(old, accept_loss=accept_loss)
         module_names = [path.name for path in _machine_modules(old.directory, spec)]
+        owner_name = "" if accept_other_machine else old.machine
         anchor = AnchoredPath(directory)  # the machine may call chdir
         try:
             home = old.directory if module_names else directory
-            old.warnings += try_machine(spec, home, history)
+            old.warnings += try_machine(spec, home, history, owner_name)
         except StateMachineError as error:
             raise ConfigError(f"{error}; give the --machine that wrote {source}") from error
         target = replace(spec, directory=anchor.path)
@@ -142,15 +150,17 @@ def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> Cluster
 def _check_machine(old: Predecessor, machine: str) -> None:
     """Refuse to give a user's history to the key-value store, for which `machine` is empty."""
     recorded = old.machine
-    if machine:
-        if recorded not in ("", machine):
-            old.warnings.append(takeover_warning(old.directory, recorded, machine))
-    elif not recorded:
+    if machine or recorded == KEY_VALUE_STORE:
+        return
+    if not recorded:
         old.warnings.append(f"assuming the key-value store: {old.directory} names no machine")
     elif old.spec is None:
         # As with a backup, a file must not decide what we import.
-        refuse_own_machine(old.directory, recorded, "name its class with --machine MODULE:CLASS")
-    elif recorded != KEY_VALUE_STORE:
+        raise ConfigError(
+            f"{old.directory} {belongs_to(recorded, KEY_VALUE_STORE)}: name its class with"
+            " --machine MODULE:CLASS"
+        )
+    else:
         raise ConfigError(
             f"the disks in {old.directory} belong to the state machine {recorded}, whose state the"
             f" key-value store would erase: name it again in {old.directory / CLUSTER_FILE}"
@@ -260,24 +270,40 @@ def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
     ]
 
 
-def try_machine(spec: ClusterSpec, home: Path, history: History) -> list[str]:
+def try_machine(spec: ClusterSpec, home: Path, history: History, recorded: str) -> list[str]:
     """Apply `history` as the first leader of the new cluster will; return any warning.
 
-    The machine's module is installed, or lies in `home`.
+    The machine's module is installed, or lies in `home`. `recorded` names the machine that has
+    made the history; if it is empty, any will do.
 
     Raises:
-        ConfigError: the machine cannot be loaded or made, or lacks a method.
+        ConfigError: the machine cannot be loaded or made, lacks a method, or is another one.
         StateMachineError: it fails on the history.
     """
     store = NodeStore(spec, spec.leaders[0])  # before the module can call chdir
     make = replace(spec, directory=home).load_machine()
+    if lineage := known_lineage(make):  # before any folder is made
+        _refuse_other_machine(recorded, spec.machine, lineage)
     with ExitStack() as lock:
         if spec.machine:  # the key-value store uses no files
             with repeatable(spec.directory):
                 lock.enter_context(store)
                 store.make_data_dir()
-        doubt = restore_doubt(history.apply(spec.make_first_machine(make)))
+        machine = spec.make_first_machine(make)
+        _refuse_other_machine(recorded, spec.machine, machine.lineage)
+        doubt = restore_doubt(history.apply(machine))
     return [f"{doubt}: check restore() before you run paxos-tui up"] if doubt else []
+
+
+def _refuse_other_machine(recorded: str, given: str, lineage: Sequence[str]) -> None:
+    # A cluster file may name a function, or a class that another module defines.
+    if is_machine_of(recorded, (given, *lineage)):
+        return
+    remedy = "leave out --machine" if recorded == KEY_VALUE_STORE else "give its class as --machine"
+    raise ConfigError(
+        f"the history {belongs_to(recorded, given)}: {remedy}. {when_to_take_over(recorded)}, add"
+        " --accept-other-machine"
+    )
 
 
 @contextmanager

@@ -360,7 +360,7 @@ class NodeProcess:
             state_hash=None if log is None else log.state,
             kept=None if log is None else log.kept,
             earlier_hashes=log.earlier_hashes if isinstance(log, CheckpointedLog) else {},
-            machine="" if log is None else machine_name(log.machine),
+            machine="" if log is None else machine_name(type(log.machine)),
             restore_doubt="" if log is None else restore_doubt(log),
             has_new_snapshot=bool(log and log.snapshot and log.snapshot.applied > log.restored_at),
         )
