@@ -11,11 +11,12 @@ from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from itertools import chain
 from typing import Final
 
 from msgspec.structs import replace
 
-from paxos_engine.caller import refuse_path, warn_caller
+from paxos_engine.caller import refuse_path
 from paxos_engine.checks.applied import AppliedCommands, result_matches
 from paxos_engine.checks.base import Invariant, new_violation
 from paxos_engine.checks.linearization_search import (
@@ -71,17 +72,21 @@ def check_linearizable(entries: Iterable[Entry], steps: int = MAX_STEPS) -> Viol
     Raises:
         NotDecided: the history is incomplete, belongs to another state machine, or takes more
             than `steps` to search.
+        ValueError: there are no entries, or the recording has been read before.
     """
     refuse_path(entries)
     history = ClientHistory()
     reader = entries if isinstance(entries, EntryReader) else None
-    entry = None
-    for entry in entries:
+    unread = iter(entries)
+    first = next(unread, None)
+    if first is None or (reader is not None and type(first.event) is not Header):
+        raise ValueError(
+            "the entries are missing or have been read before: call read_trace() for each reading"
+        )
+    for entry in chain([first], unread):
         if reader is not None:
             history.mark_incomplete(reader.hole)
         history.observe(entry)
-    if entry is None:
-        warn_caller("there are no entries to check: a recording can be read only once")
     if reader is not None:
         history.mark_incomplete(reader.hole or str(reader.damage or ""))
     return history.check(steps)

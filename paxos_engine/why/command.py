@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from itertools import takewhile
 from typing import Any
 
-from paxos_engine.caller import warn_caller
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, commands_of
 from paxos_engine.trace.view.cluster import AnswerLine
@@ -29,7 +28,7 @@ def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanati
         sequence: its number among those of the client, from 1.
     """
     if not hasattr(sequence, "__index__"):
-        warn_caller(f"sequence is {sequence!r}: give a whole number")
+        raise TypeError(f"sequence is {sequence!r}: give a whole number")
     client = client_id(evidence, client)
     submitted = [entry for entry, _ in evidence.of_command(client, sequence, ev.Submitted)]
     pending = evidence.view.pending.get((client, sequence))
