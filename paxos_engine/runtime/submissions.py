@@ -13,11 +13,14 @@ from concurrent.futures import Future
 from functools import partial
 from typing import Final, TypeAlias
 
+from msgspec.structs import replace
+
 from paxos_engine.node.inputs import Call
 from paxos_engine.roles.clients.client import check_value
 from paxos_engine.roles.clients.typed import misreading
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Waiting
+from paxos_engine.roles.history.store_commands import is_store_command
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import NotSent, OutcomeUnknown, not_sent
 from paxos_engine.runtime.interrupts import call_interruptibly
@@ -47,10 +50,11 @@ class FutureCallback:
         before_wait: see `ReplyFuture`.
     """
 
-    __slots__ = ("_started", "future")
+    __slots__ = ("_started", "future", "is_only_ordered")
 
     def __init__(self, before_wait: Callable[[], None] = lambda: None) -> None:
         self.future: Future[Reply] = ReplyFuture(before_wait)
+        self.is_only_ordered = False
         self._started: bool | None = None
 
     def start(self) -> bool:
@@ -63,6 +67,8 @@ class FutureCallback:
         """Complete the future, unless it was cancelled."""
         if not self.start():
             return
+        if self.is_only_ordered:
+            outcome = _as_ordered(outcome)
         if isinstance(outcome, Reply):
             self.future.set_result(outcome)
         else:
@@ -70,14 +76,24 @@ class FutureCallback:
 
 
 def callback_for_store(value: str | bytes, callback: OutcomeCallback) -> OutcomeCallback:
-    """Return `callback`, if `value` may go to the built-in store.
+    """Return `callback` for the built-in store: what it only orders gets the result "ordered".
 
     Raises:
         ValueError: the store would misread the value.
     """
     if isinstance(value, str) and (reason := misreading(value)):
         raise ValueError(f"{reason}; paxos_engine.Store keeps any text exactly")
-    return callback
+    if is_store_command(value):
+        return callback
+    if type(callback) is FutureCallback:  # wrapped, it could not be cancelled
+        callback.is_only_ordered = True
+        return callback
+    return lambda outcome: callback(_as_ordered(outcome))
+
+
+def _as_ordered(outcome: ReplyOrError) -> ReplyOrError:
+    """Reword a reply here, because the leaders' "ok" is part of stored state hashes."""
+    return replace(outcome, result="ordered") if isinstance(outcome, Reply) else outcome
 
 
 def start_command(callback: OutcomeCallback) -> bool:

@@ -130,3 +130,4 @@ def test_a_connection_and_the_command_line_agree_with_a_dict(tmp_path: Path) -> 
                 compare_one_call(rng.choice(stores), model, rng)
             with pytest.raises(ValueError, match="Store"):
                 connection.submit("SET a 1")
+            assert connection.submit(b"set a 1").result(TIMEOUT).result == "ordered"

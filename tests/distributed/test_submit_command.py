@@ -63,7 +63,7 @@ def test_help_is_shown_without_a_value(arguments: str) -> None:
 
 def test_a_value_that_is_only_ordered_is_reported(directory: Path) -> None:
     result = run("submit", directory, "put", "x", "2")
-    assert (result.exit_code, result.stdout) == (0, "ok\n")
+    assert (result.exit_code, result.stdout) == (0, "ordered\n")
     assert "only ordered" in result.stderr
     for value, only_ordered in (("put x 2", True), ("SET x 2", False)):
         result = run("submit", directory, value, "--json")

@@ -175,7 +175,7 @@ def test_disk_failures_fail_commands_only_when_no_quorum_is_left(
 
     with small(acceptors=3) as cluster:
         monkeypatch.setattr(cluster._parts.disks["A1"], "sync", full)
-        assert ask(cluster, "x") == "ok"
+        assert ask(cluster, "x") == "ordered"
         until(lambda: "A1 is broken" in caplog.text)
         assert "in full" in caplog.text
         assert cluster.failures == ()
@@ -213,7 +213,7 @@ def test_a_failure_in_the_background_is_logged_once_and_commands_continue(
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(f"paxos_engine.{target}", bug)
         with small(record=tmp_path / "run.jsonl", past_bytes=1 << 20) as cluster:
-            assert ask(cluster, "x") == "ok"
+            assert ask(cluster, "x") == "ordered"
     assert ("a bug" in cluster.recording_error) == in_recording_error
     assert ("a bug" in "".join(cluster.failures)) == in_failures
     assert caplog.text.count("in bug") == 1
@@ -226,7 +226,7 @@ def test_a_cancelled_callback_does_not_stop_its_thread(caplog: pytest.LogCapture
         cluster.subscribe(cancelled)
         cluster.submit_then("a", cancelled)
         until(lambda: not cluster.unanswered and caplog.text)
-        assert ask(cluster, "b") == "ok"
+        assert ask(cluster, "b") == "ordered"
     assert caplog.text.count("in cancelled") == 3
 
 

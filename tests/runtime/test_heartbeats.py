@@ -39,7 +39,7 @@ def test_follower_receives_heartbeats_during_a_burst_of_commands(
         answered = 0
         received = 0
         while received < BEATS and answered < BURST:
-            assert waiting.popleft().result(WAIT_TIMEOUT).result == "ok"
+            assert waiting.popleft().result(WAIT_TIMEOUT).result == "ordered"
             waiting.append(cluster.submit("v" * size))
             answered += 1
             # and a heartbeat that falls due at every hundredth,

@@ -96,7 +96,7 @@ def test_slow_disk_delays_replies_and_a_power_cut_drops_unsynced_votes(durable: 
         if node != "A1":  # their syncs are still under way: a crash keeps what is written
             durable.crash(node)
             durable.recover(node)
-    assert future.result(WAIT_TIMEOUT).result == "ok"
+    assert future.result(WAIT_TIMEOUT).result == "ordered"
 
 
 def test_wiped_acceptor_stays_down_and_the_cluster_continues(durable: Cluster) -> None:
@@ -279,7 +279,7 @@ def test_a_command_of_an_expired_session_ends_as_outcome_unknown(durable: Cluste
         durable._parts.histories.log(leader)._sessions._open.clear()
     with pytest.raises(OutcomeUnknown, match=EXPIRED):
         durable.submit("b").result(WAIT_TIMEOUT)
-    assert durable.submit("c").result(WAIT_TIMEOUT).result == "ok"
+    assert durable.submit("c").result(WAIT_TIMEOUT).result == "ordered"
 
 
 def test_an_abandoned_command_ends_as_outcome_unknown(durable: Cluster) -> None:

@@ -43,8 +43,8 @@ def fill(cluster: Cluster) -> list[Future[Reply]]:
 
 
 def answered(futures: list[Future[Reply]]) -> bool:
-    """Wait for all futures; return whether every result is "ok"."""
-    return {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
+    """Wait for all futures; return whether every result is "ordered"."""
+    return {future.result(WAIT_TIMEOUT).result for future in futures} == {"ordered"}
 
 
 def test_commands_block_at_the_retention_limit_until_the_failed_leader_recovers(

@@ -57,7 +57,7 @@ def test_commands_in_flight_fit_the_buffers_at_any_size(
         cluster.submit("first").result(WAIT_TIMEOUT)
         for size, count in sizes.items():
             futures = [cluster.submit("v" * size) for _ in range(count)]
-            assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
+            assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ordered"}
         assert dropped(cluster) == 0
         assert cluster.violation is None
 
@@ -90,6 +90,6 @@ def test_datagrams_dropped_after_a_stall_are_retransmitted(
         for answered in (30, 60, 90):
             futures[answered].result(WAIT_TIMEOUT)
             virtual_time.now += 0.5
-        assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
+        assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ordered"}
         assert {value for _, value in converged_history(cluster)} >= {*values, "first"}
         assert cluster.violation is None

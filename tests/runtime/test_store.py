@@ -122,6 +122,32 @@ def test_submit_refuses_what_the_store_would_misread(cluster: Cluster, value: st
     assert not cluster.unanswered
 
 
+@pytest.mark.parametrize(
+    "value", ["delete k", b"set k 2", "", "settle k 2", "keys", 'set: "k" "2"']
+)
+def test_a_value_that_is_only_ordered_says_so(cluster: Cluster, value: str | bytes) -> None:
+    assert cluster.submit("set k 1").result().result == "ok"
+    told = []
+    cluster.submit_then(value, told.append)
+    reply = cluster.submit(value).result()
+    assert (told[0].result, reply.result) == ("ordered", "ordered")
+    assert (reply.instance, value) in cluster.history("L1")
+    assert Store(cluster).get("k") == "1"
+    assert KeyValueStore().apply(value).result == "ok"  # which stored state hashes include
+
+
+def test_a_value_that_is_only_ordered_can_be_cancelled_and_can_fail() -> None:
+    cluster = new_cluster(ClusterConfig(leaders=1, acceptors=1))
+    assert cluster.submit("cancelled").cancel()
+    with cluster:
+        cluster.submit("x").result()
+        assert history(cluster) == ["x"]
+    told = []
+    cluster.submit_then("late", told.append)
+    assert isinstance(told[0], OutcomeUnknown)
+    assert isinstance(cluster.submit("late").exception(), OutcomeUnknown)
+
+
 def test_another_machine_gets_every_value_and_no_store() -> None:
     with new_cluster(ClusterConfig(leaders=1, acceptors=1, machine=Echo)) as cluster:
         for value in ("SET a 1", "set a  1", "set a (none)", "x", b"x"):
