@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from paxos_engine.ladder.label_parts import LabelPart, punctuated
+from paxos_engine.ladder.label_parts import LabelPart, format_range, punctuated
 from paxos_engine.ladder.labels import DESCRIBED_KINDS, row_label
 from paxos_engine.ladder.rounds import ROW_KINDS, instances_of, start_row, topic_of
 from paxos_engine.ladder.rows import FaultState, RowMessage
@@ -151,7 +151,10 @@ def _details(held: Sequence[Pending], *, single: bool) -> str:
         case msg.Prepare():
             return _joined(instances, number) if body.last else number.text
         case msg.Promise():
-            return f"{body.number}: {_reports(held, single=single)}"
+            is_whole_log = single or (body.cursor == 1 and body.last is None)
+            where = "" if is_whole_log else f" {format_range(body.cursor, body.last)}"
+            reports = _reports(held, single=single) or f"nothing accepted{where}"
+            return f"{body.number}: {reports}"
         case msg.Nack():
             return f"{body.number}: below {body.promised}"
         case msg.Request():
@@ -183,7 +186,7 @@ def _reports(held: Sequence[Pending], *, single: bool) -> str:
             text = values if len(votes) <= 2 else f"{len(votes)} values"
             reporters.setdefault(text, {})[message.envelope.sender] = None
     parts = [f"{text} from {' '.join(nodes)}" for text, nodes in reporters.items()]
-    return "; ".join(parts) or "nothing accepted"
+    return "; ".join(parts)
 
 
 def short_value(value: Value) -> str:

@@ -24,7 +24,13 @@ from paxos_engine.trace.reports import highest_reports
 from paxos_engine.trace.value_text import text_of, words
 
 NO_VOTES: Final = "no votes"
-"""The short form of "nothing accepted"."""
+"""The short form of "nothing accepted", where that is true of all instances."""
+
+
+class NoVotesPart(LabelPart):
+    """Says that promises report no vote."""
+
+    __slots__ = ()
 
 
 class Receipts(NamedTuple):
@@ -247,7 +253,7 @@ def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterat
     for part in report_parts(replies.arrived, single=row.single, terse=brevity >= Brevity.TERSE):
         if part.short == NO_VOTES and is_plain and not missing and brevity <= Brevity.SHORT:
             yield part._replace(short="nothing accepted")
-        elif part.short == NO_VOTES and missing:
+        elif isinstance(part, NoVotesPart) and missing:
             yield part._replace(short="")
         else:
             yield part
@@ -287,7 +293,9 @@ def _reported(
     if not reports:
         if last is None or start <= last:
             where = "" if single else f" {format_range(start, last)}"
-            yield LabelPart(f"nothing accepted{where}", "why", NO_VOTES)
+            is_whole_log = start == 1 and last is None
+            short = NO_VOTES if single or is_whole_log else f"none{where}"
+            yield NoVotesPart(f"nothing accepted{where}", "why", short)
         return
     disputed = [at for at, by in reports.items() if len({it.value for it in by.values()}) > 1]
     votes = reports[min(disputed or reports)]

@@ -199,3 +199,10 @@ def test_the_list_of_moves_sets_numbers_apart():
         lab.do(move)
     texts = {choice.text for choice in lab.choices()}
     assert {"accept #2 X 1.L1", "accepted #2 (1.L1)", "accept #3 set x 1 (1.L1)"} <= texts
+
+
+def test_an_empty_promise_in_the_list_names_the_instances_that_it_covers() -> None:
+    lab = Lab()
+    lab.do("run-on", "claim L2", "deliver prepare L2->*")
+    [promises] = [choice for choice in lab.choices() if choice.kind == "promise"]
+    assert re.search(r"nothing accepted from #\d on", promises.text)

@@ -10,7 +10,8 @@ from operator import attrgetter
 import pytest
 
 from paxos_engine import ClusterView, Entry, Ladder, TraceLevel, read_trace
-from paxos_engine.ladder.labels import message_label
+from paxos_engine.ladder.label_parts import Brevity
+from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.config import ProtocolConfig
@@ -298,6 +299,16 @@ def test_a_promise_does_not_call_dropped_instances_empty(dropped, told):
     promise = Promise(ProposalNumber(2, 1), 3, None, 3, None, True, dropped, ())
     (row,) = ladder_of(delivered([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))])).rows
     assert label_text(row) == f"promise 1 of 3 {told}"
+
+
+@pytest.mark.parametrize(
+    ("first", "last", "told"), [(4, None, "none from #4 on"), (2, 2, "none in #2")]
+)
+@pytest.mark.parametrize("brevity", Brevity)
+def test_the_short_form_of_an_empty_promise_keeps_its_instances(first, last, told, brevity):
+    promise = Promise(ProposalNumber(2, 1), first, last, first, last, True, 0, ())
+    (row,) = ladder_of(delivered([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))])).rows
+    assert row_label(row, 3, brevity=brevity)[-1].short == told
 
 
 def test_an_answer_that_is_repeated_says_so():
