@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import cached_property
+from operator import attrgetter
 from typing import Final, NamedTuple, TypeAlias, TypeVar
 
 from paxos_engine.roles import events as ev
@@ -137,6 +139,10 @@ class Evidence:
         Another program need not log every step.
         """
         return self.view.skipped_at < entry.seq and not self.wording.is_foreign
+
+    def after(self, seq: int) -> list[ev.Entry]:
+        """Return the entries that follow entry `seq`."""
+        return self._entries[bisect_right(self._entries, seq, key=attrgetter("seq")) :]
 
     @cached_property
     def arrivals(self) -> Arrivals:

@@ -9,18 +9,25 @@ GLOSSARY: Final = {
     "acceptor": "A node that votes. What enough acceptors accept is chosen.",
     "accept": "To vote for a proposal, which also promises its number. Or a request to vote.",
     "applied": "A leader applies chosen commands to its state, in the order of the instances.",
-    "backup": "A leader that waits. It takes over when the primary has been silent for a while.",
+    "backup": (
+        "A leader that waits. To replace a silent primary, it needs a quorum of pre-votes, and then"
+        " of promises."
+    ),
     "batch": "Several commands that one instance holds together. They are applied in this order.",
     "chosen": "A quorum has accepted the value under one number. It can never change.",
     "client": "A node that submits commands and waits for the answers.",
     "gap": "An open instance with chosen ones after it. They have to wait for it.",
-    "heartbeat": "A message that the primary sends regularly. Without it, a backup takes over.",
+    "heartbeat": "The primary's regular sign of life. Without it, backups begin a pre-vote.",
     "instance": "One slot in the history: #4 is the fourth. Paxos chooses one value for each.",
     "leader": "A node that proposes values. Usually just one leads: the primary.",
     "learned": "A leader has found out what is chosen, from the votes or from another leader.",
     "nack": "An acceptor's no to a prepare or an accept: it has promised a higher number.",
     "no-op": "A value that does nothing. It fills a gap, so that later commands can be applied.",
     "number": "Orders proposals: 2.L1 is round 2 of leader L1. The highest number wins.",
+    "pre-vote": (
+        "A poll before an election, so that one cut link cannot unseat a working leader. Here a"
+        " backup first asks the acceptors whether they still hear the primary."
+    ),
     "prepare": "A leader asks acceptors for promises, and for what they have accepted.",
     "primary": "The leader that leads at the moment. It proposes what clients submit.",
     "promise": "An acceptor agrees to refuse every lower number, and reports what it has accepted.",
@@ -93,10 +100,6 @@ _ELSEWHERE: Final = {
         "Paxos whose quorums need not be majorities. Each quorum of phase 1 must only overlap each"
         " quorum of phase 2. Here: --phase1 and --phase2, and paxos-tui learn flexible"
     ),
-    "pre-vote": (
-        "A poll before an election, so that one cut link cannot unseat a working leader. Here a"
-        " backup first asks the acceptors whether they still hear the primary."
-    ),
     "follower": (
         "A Raft server that neither leads nor tries to. Here two roles share its work: an acceptor"
         " stores entries, and a backup applies them and may take over."
@@ -166,7 +169,7 @@ _FORMS: Final = {
     "backups": "backup", "batches": "batch", "clients": "client",
     "gaps": "gap", "heartbeats": "heartbeat", "instances": "instance", "leaders": "leader",
     "lead": "primary", "leads": "primary", "led": "primary", "learn": "learned",
-    "nacks": "nack",
+    "nacks": "nack", "pre-votes": "pre-vote",
     "numbers": "number", "open session": "session", "promises": "promise",
     "promised": "promise", "proposed": "proposal", "propose": "proposal", "proposes": "proposal",
     "quorums": "quorum", "sessions": "session", "votes": "vote", "voted": "vote",

@@ -18,6 +18,7 @@ from paxos_engine.why.admission import (
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.heard import promises_heard, unheard_promises
+from paxos_engine.why.pre_vote import pre_vote_answers
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.takeover import count_promises, successor_of, used_before, was_away_since
 from paxos_engine.why.unseen import qualified, unseen_node
@@ -140,6 +141,7 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
         if ended is not None and isinstance(ended.event, ev.Yielded):
             yield because("gave way", [ended], t=ended.t, number=ended.event.number)
         yield because("would take over")
+        yield from pre_vote_answers(evidence, node)
     if node.applied_up_to and (node.applied or not evidence.view.skipped):
         yield because("has applied", instance=node.applied_up_to)
 

@@ -65,7 +65,7 @@ NOTATION: Final = {
 STATUS: Final = {
     "primary": "the leader that proposes",
     "prepares": "a leader that asks for promises, to become primary",
-    "backup": "a leader that takes over when the primary is silent",
+    "backup": "a leader that waits. To take over, it needs a quorum of pre-votes, then of promises",
     "up": "an acceptor that can vote",
     "DOWN": "failed: it neither sends nor receives, but keeps its memory",
     "CRASHED": "it lost its memory, but not its disk",

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import PreVote, PreVoteReply
 from paxos_engine.roles.values import MAX_INSTANCE, ProposalNumber
 from tests.why.oracle_heard import heard_in_time
 from tests.why.oracle_instances import SentenceFields, confirms
@@ -194,6 +195,31 @@ def _follows_nobody(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("does not lead")
 def _does_not_lead(moment: TracePrefix, given: SentenceFields) -> bool:
     return leads_since(moment, given["leader"]) is None and _only_follows(moment, given)
+
+
+@confirms("pre-vote answered", "pre-vote unanswered")
+def _pre_vote_answered(moment: TracePrefix, given: SentenceFields) -> bool:
+    leader = given["leader"]
+    sent = {event.message: (entry, event) for entry, event in moment.all(ev.Sent)}
+    asked = [
+        entry
+        for entry, event in sent.values()
+        if (entry.node, entry.t, type(event.body)) == (leader, given["t"], PreVote)
+    ]
+    heard = {
+        sent[event.message][0].node
+        for entry, event in moment.all(ev.Delivered)
+        if entry.node == leader and entry.seq > asked[0].seq
+        if isinstance(sent[event.message][1].body, PreVoteReply)
+    }
+    header = moment.header
+    counts = (given.get("count", 0), given["total"], given["needed"])
+    ended = last_of(moment, leader, ev.HeartbeatHeard, ev.Prepared, *DOWN)
+    return (
+        heard == set(given.get("acceptors", ()))
+        and counts == (len(heard), len(header.acceptors), max(header.quorum))
+        and (ended is None or ended.seq < asked[0].seq)
+    )
 
 
 @confirms("gave way")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from msgspec.structs import replace
 
@@ -32,6 +34,8 @@ from paxos_engine.why.glossary import GLOSSARY, meaning, words_in
 from paxos_engine.why.sentences import wrong_rule
 from paxos_engine.why.takeover import explain_takeover
 from tests.why.handwritten import evidence_of, text_of, trace
+from tests.why.oracle import unconfirmed
+from tests.why.trace_prefix import TracePrefix
 
 X = Command("C1", 1, "set x 1")
 
@@ -94,6 +98,26 @@ def test_a_leader_that_misses_heartbeats_first_asks_the_acceptors(kind: type, sa
 def test_a_backup_states_the_whole_rule_for_a_takeover() -> None:
     text = text_of(explain_node(evidence_of(until("S02", ev.FellSilent, "L1")), "L2"))
     assert f"take over if it gets no heartbeat for a while, {PRE_VOTE_RULE}." in text
+
+
+@pytest.mark.parametrize(
+    ("failed", "said"),
+    [
+        (3, "2 of the 5 acceptors (A4 and A5) have answered"),
+        (4, "1 of the 5 acceptors (A5) has answered"),
+        (5, "None of the 5 acceptors has answered"),
+    ],
+)
+def test_a_backup_counts_the_recent_answers_to_its_pre_vote(failed: int, said: str) -> None:
+    lab = Lab(acceptors=5)
+    lab.do("run-on", "fail A1", "fail A2", "fail A3", "fail L1", "wait 1")
+    lab.do(*(f"fail A{number}" for number in range(4, failed + 1)), "wait 5")
+    entries = [*lab.history(), *lab.entries]
+    explanation = explain_node(evidence_of(entries), "L2")
+    assert re.search(
+        rf"{re.escape(said)} its pre-vote since .*, and it needs 3", text_of(explanation)
+    )
+    assert unconfirmed(TracePrefix(entries), explanation) == []
 
 
 @pytest.mark.parametrize("key", ["would take over", "one hears it"])

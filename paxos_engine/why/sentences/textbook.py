@@ -102,7 +102,7 @@ UNDER_A_WRONG_RULE: Final = {
 
 GLOSSARY: Final = {
     **dict.fromkeys(("applied", "backup", "batch", "client", "gap", "heartbeat"), ""),
-    **dict.fromkeys(("instance", "no-op", "primary", "session", "snapshot"), ""),
+    **dict.fromkeys(("instance", "no-op", "pre-vote", "primary", "session", "snapshot"), ""),
     "leader": "A node that proposes a value.",
     "learned": "A leader has concluded from the votes that reached it what is chosen.",
     "proposal": "A value under a number. Acceptors vote on it.",

@@ -148,7 +148,10 @@ SENTENCES: Final = {
 GLOSSARY: Final = {
     "accept": "To vote for a proposal. The $rules forbid that below a promised number.",
     "applied": "A leader applies chosen commands to its state; $under_rules, in order.",
-    "backup": "A leader that waits. $Under_rules it replaces a silent primary.",
+    "backup": (
+        "A leader that waits. $Under_rules it needs a quorum of pre-votes, and then of promises, to"
+        " replace a silent primary."
+    ),
     "chosen": "A quorum has accepted the value under one number. Final $under_rules.",
     "instance": "One slot in the history. $Under_rules one value is chosen for each.",
     "learned": "A leader has concluded what is chosen, from the votes or from another leader.",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import (
@@ -185,7 +185,8 @@ class ExplainHandler(Handler):
 
     def _node(self, name: str, headings: str = "") -> Steps[None]:
         evidence, _ = yield from self.timeline.evidence()
-        self._show(explain_node(evidence, name), headings=headings)
+        follow = self.node if name == self.main.selected_node else None
+        self._show(explain_node(evidence, name), headings=headings, explain_selected=follow)
 
     def _command(self, client: str, sequence: int) -> Steps[None]:
         evidence, _ = yield from self.timeline.evidence()
@@ -249,14 +250,21 @@ class ExplainHandler(Handler):
         is_wrong = bool(self.timeline.rules_played.name)
         return explain_stretch(self.timeline.view, first, last, has_wrong_rule=is_wrong)
 
-    def _show(self, explanation: Explanation, *more: Paragraph, headings: str = "") -> None:
+    def _show(
+        self,
+        explanation: Explanation,
+        *more: Paragraph,
+        headings: str = "",
+        explain_selected: Callable[[], None] | None = None,
+    ) -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
         wait = follow_wait(explanation, self.timeline.view) if self.timeline.is_live else None
 
         def advice() -> str:
             return self._advice((wait.explanation if wait else explanation).remedy)
 
-        self.main.explain(explanation, more, advice, headings or self.main.active, wait)
+        pane = headings or self.main.active
+        self.main.explain(explanation, more, advice, pane, wait, explain_selected)
 
     def _advice(self, remedy: Sequence[str]) -> str:
         """Return the sentence with the keys that `remedy` still needs; empty if there are none."""

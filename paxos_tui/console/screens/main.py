@@ -94,6 +94,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._seen: object = None
         self._advice: Callable[[], str] = str
         self._wait: FollowedWait | None = None
+        self._explain_selected: Callable[[], None] | None = None
         self.has_changed_fault = False  # the user has, since the explanation was opened
         # Keep references: querying for a widget every frame costs more than painting it.
         self._top = TopLine()
@@ -308,11 +309,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self.redraw()
 
     def select_node(self, node: str) -> None:
-        """Select `node` and show it in the node pane."""
+        """Select `node`, for the node pane and for an open explanation of the selected node."""
         self.selected_node = node
         self._has_used_selection = True
         self.side.node_table.focus_on(node)
         self.redraw()
+        if self.is_explaining and self._explain_selected is not None:
+            self._explain_selected()
 
     def follow(self) -> None:
         """Have every list follow its newest row again."""
@@ -445,6 +448,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         advice: Callable[[], str] = str,
         headings: str = "",
         wait: FollowedWait | None = None,
+        explain_selected: Callable[[], None] | None = None,
     ) -> None:
         """Open the explanation pane next to the ladder.
 
@@ -454,6 +458,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             advice: returns the keys to press, in a sentence.
             headings: the key in `HEADINGS` of the pane whose columns to explain.
             wait: renews the sentences, if they are about a waiting command.
+            explain_selected: replaces the explanation when another node is selected.
         """
         picture = self.picture
         drawn = picture.heads.text if headings == "heads" else picture.drawn_at_cursor(self.table())
@@ -467,6 +472,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._set_explaining(is_open=True)
         self._advice = advice
         self._wait = wait
+        self._explain_selected = explain_selected
         self.has_changed_fault = False
         self.why.show_explanation(explanation, more, glyphs, advice())
         self._correct_explanation()

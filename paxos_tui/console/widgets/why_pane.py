@@ -25,6 +25,9 @@ from paxos_tui.text import visible
 MAX_GLOSSARY_TERMS: Final = 4
 """Maximum number of glossary terms defined below an explanation."""
 
+ALWAYS_DEFINED: Final = ("pre-vote",)
+"""Terms that are defined beyond that number, because no lesson and no textbook has them."""
+
 INDENT: Final = 2
 """The cells by which the sentences below the title are indented."""
 
@@ -218,7 +221,10 @@ def _definitions(reasons: Sequence[Reason], legend: Legend) -> Paragraph:
     wording = reasons[0].wording if reasons else Wording()
     glyphs = [entry for entry in legend if wording.fits(" ".join(entry))]
     defined = [(word, wording.definition(word)) for word in words if word not in named]
-    terms = [(word, text) for word, text in defined if text][:MAX_GLOSSARY_TERMS]
+    known = [(word, text) for word, text in defined if text]
+    terms = [
+        it for at, it in enumerate(known) if at < MAX_GLOSSARY_TERMS or it[0] in ALWAYS_DEFINED
+    ]
     parts = []
     for name, meaning in (*terms, *glyphs):
         parts += [Part(f"\n{name}  ", "head"), Part(meaning, "dim")]

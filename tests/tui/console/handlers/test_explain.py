@@ -149,6 +149,32 @@ async def test_a_command_that_waits_names_the_cause_and_the_key(
         assert re.search(r"Press [1-5]", explanation)
 
 
+async def test_the_explanation_of_a_node_follows_the_selection_and_no_other_does() -> None:
+    async with open_trace(narrated("S04")) as console:
+        assert (await console.why("e")).startswith("L1 ")
+        assert (await console.why("n")).startswith("L2 ")
+        assert (await console.why("n")).startswith("A1 is an acceptor")
+        await console.press("escape", "n")
+        assert not console.app.main.is_explaining
+        of_row = await console.why("enter")
+        await console.press("n")
+        assert console.app.main.why.text == of_row
+
+
+@pytest.mark.slow
+async def test_a_backup_without_a_quorum_and_its_glossary_agree() -> None:
+    async with open_console((80, 24)) as console:
+        [primary] = console.view.primaries
+        await console.press("1", "2", "3", "p")
+        await console.wait_for_text("last heard")
+        await console.press(*["n"] * (primary == "L1"))
+        said = await console.why("e")
+        assert re.search(r"2 of the 5 acceptors \(A4 and A5\) have answered .* needs 3", said)
+        assert re.search(r"\nbackup  .*a quorum of pre-votes, and then of promises", said)
+        assert re.search(r"\nheartbeat  .*begin a pre-vote", said)
+        assert "\npre-vote  A poll before an election" in said
+
+
 @pytest.mark.slow
 async def test_an_explanation_follows_a_switch_of_the_rules() -> None:
     lab = Lab.single()
