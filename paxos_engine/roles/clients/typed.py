@@ -111,7 +111,9 @@ def has_open_quote(text: str) -> bool:
     closing = _QUOTES.get(content[:1])
     if closing is None or _unquote(content) != content:
         return False
-    return closing not in content[1:].replace(f"\\{closing}", "")
+    if content.startswith(closing * 3):  # as in Python, TOML and Markdown
+        closing *= 3
+    return closing not in content[len(closing) :].replace(f"\\{closing}", "")
 
 
 def stores_comment(text: str) -> bool:
