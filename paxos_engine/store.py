@@ -74,10 +74,7 @@ class Store:
     def cas(self, key: str, old: str | None, new: str) -> bool:
         """Set `key` to `new` if it holds `old`, and return whether it did. None means missing."""
         _check_texts(key, "" if old is None else old, new)
-        try:
-            return self._request(write_command("cas", [key, old, new])) == "ok"
-        except ResultTooLong:  # a refusal repeats the content
-            return False
+        return self._request(write_command("cas", [key, old, new])) == "ok"
 
     def keys(self, prefix: str = "") -> list[str]:
         """Return the sorted keys that begin with `prefix`.
@@ -92,6 +89,8 @@ class Store:
         future = self._cluster.submit(command)
         try:
             return future.result(self._timeout).result
+        except ResultTooLong as error:  # a refusal or a page of keys, since any content fits
+            return error.reply.result
         except TimeoutError:
             fate = "was not sent" if future.cancel() else "may still take effect"
             message = f"no answer within {self._timeout:g} s, and the command {fate}"

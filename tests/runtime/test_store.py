@@ -59,6 +59,13 @@ def test_the_longest_texts_come_back_whole(cluster: Cluster) -> None:
     assert store.keys() == ["\n" * 59_900, "k"]
 
 
+def test_a_key_that_fits_no_page_is_not_left_out_in_silence(cluster: Cluster) -> None:
+    cluster.submit(f"set {'k' * 59_994} v").result()
+    with pytest.raises(ValueError, match="too long to be listed"):
+        Store(cluster).keys()
+    assert Store(cluster).keys("other") == []
+
+
 @pytest.mark.parametrize(
     ("call", "arguments", "error"),
     [

@@ -60,7 +60,8 @@ def list_keys(prefix: str, request: Callable[[str], str]) -> list[str]:
     start = ""
     while True:
         page = unpack(request(pack("keys:", [prefix, start])))
-        assert page is not None, "the store answers with a page"
+        if page is None:  # it was cut; only a plain command can store such a key
+            raise ValueError(f"a key of over {MAX_KEY_BYTES:,} bytes is too long to be listed")
         keys += page[1:]
         if page[0] != "more:":
             return keys
