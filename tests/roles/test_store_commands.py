@@ -12,7 +12,6 @@ from paxos_engine.roles.history.key_pages import MAX_UNREAD_CHANGES, KeyIndex, l
 from paxos_engine.roles.history.log import clipped
 from paxos_engine.roles.history.machine import OK, KeyValueStore
 from paxos_engine.roles.history.store_commands import (
-    is_exact_command,
     is_store_command,
     pack,
     unpack,
@@ -38,7 +37,7 @@ def test_stored_exact_commands_keep_their_results() -> None:
         ('del: "é" (1)', "ok"),
         ('del: "é" (1)', "(none)"),
     ]:
-        assert is_exact_command(command)
+        assert is_store_command(command)
         assert store.apply(command).result == result
 
 

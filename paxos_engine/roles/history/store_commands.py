@@ -57,17 +57,11 @@ def write_command(verb: str, arguments: Sequence[str | None]) -> str:
     return pack(f"{verb}:", arguments)
 
 
-def is_exact_command(value: str | bytes) -> bool:
-    """Return whether `value` is a command in the exact form, which 1.x would only order."""
-    words = read_command(value) if isinstance(value, str) else None
-    return words is not None and words[0] not in USAGE
-
-
 def is_store_command(value: str | bytes) -> bool:
     """Return whether the store applies or refuses `value`; any other is only ordered."""
-    words = value.split(None, 1) if isinstance(value, str) else []
-    verb = words[0] if words else ""
-    return verb in USAGE or (verb.endswith(":") and is_exact_command(value))
+    if isinstance(value, bytes) or not (words := value.split(None, 1)):
+        return False
+    return words[0] in USAGE or (words[0].endswith(":") and read_command(value) is not None)
 
 
 def pack(verb: str, texts: Sequence[str | None]) -> str:
