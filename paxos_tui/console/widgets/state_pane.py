@@ -45,7 +45,7 @@ class StatePane(LineTable):
         if number == len(leaders) + len(ahead.items):
             return [Part(fit(MISSING_KEYS_NOTE, width), "dim")]
         key = sorted(ahead.items)[number - len(leaders)]
-        parts = [column(visible(key, 14), 14)]
+        parts = [column(visible(key or '""', 14), 14)]
         parts.append(Part(visible(ahead.items[key], remaining_width(parts, width)), "plain"))
         return parts
 

@@ -7,6 +7,7 @@ from textual import events
 from textual.command import CommandList
 from textual.widgets import Input
 
+from paxos_engine import Store
 from paxos_tui.console.screens.help import HelpScreen
 from paxos_tui.console.screens.prompt import PromptScreen
 from tests.tui.driving import open_console, open_run
@@ -201,3 +202,20 @@ async def test_a_prompt_keeps_what_was_typed_and_recalls_what_was_submitted():
         for keys, value in [("down", "new"), ("up x", "oldx"), ("down", "new"), ("up", "old")]:
             await console.press(*keys.split())
             assert console.app.screen.query_one(Input).value == value
+
+
+async def test_commands_in_the_exact_form_are_shown_unescaped_and_their_keys_are_listed() -> None:
+    async with open_console((80, 24)) as console:
+        await console.submit("set n (none)")
+        await console.wait_for_status('set: "n" "(none)" (1,6) -> ok')
+        store = Store(console.cluster)
+        store.set("", "no key")
+        store.set("my key", ' "é"\n')
+        await console.wait_for_text('set: "my key" " "é"\u240a"')
+        await console.press("l", "s")
+        await console.wait_for_text("leader or key")
+        assert [row.split(None, 1) for row in console.rows("state")[-3:]] == [
+            ['""', "no key"],
+            ["my", 'key           "é"\u240a'],
+            ["n", "(none)"],
+        ]
