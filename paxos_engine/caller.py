@@ -1,4 +1,4 @@
-"""Handles what a calling program gives: warns of its mistakes, and expands `~` in its paths."""
+"""Handles what a calling program gives: refuses its mistakes, and expands `~` in paths."""
 
 from __future__ import annotations
 
@@ -33,16 +33,17 @@ def call_site() -> CallSite:
 
 
 def warn_caller(message: str) -> None:
-    """Issue a RuntimeWarning at the line that has called into the engine."""
+    """Issue a RuntimeWarning at the caller's line. A call that misses its aim raises instead."""
     warnings.warn(message, RuntimeWarning, stacklevel=call_site().depth + 1)
 
 
 def check_callback(name: str, callback: object) -> None:
-    """Warn if calling `callback`, the argument `name`, cannot run the user's code."""
+    """Raise TypeError if calling `callback`, the argument `name`, cannot run the user's code."""
     if not callable(callback):
-        warn_caller(f"{name} is {callback!r:.60}, which cannot be called: give a function")
-    elif inspect.iscoroutinefunction(callback):
-        warn_caller(f"{name} is async, so it never runs: give a plain function")
+        raise TypeError(f"{name} is {callback!r:.60}, which cannot be called: give a function")
+    call = type(callback).__call__
+    if inspect.iscoroutinefunction(callback) or inspect.iscoroutinefunction(call):
+        raise TypeError(f"{name} is async, so it would never run: give a plain function")
 
 
 def refuse_path(entries: object) -> None:

@@ -16,7 +16,6 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import asdict, fields, replace
 from typing import Any, NamedTuple, TypeAlias
 
-from paxos_engine.caller import warn_caller
 from paxos_engine.faults.bandwidth import DEFAULT_MAX_QUEUED, Bandwidth
 from paxos_engine.faults.profiles import PERFECT, PROFILES, LinkFaults
 from paxos_engine.faults.rules import CALM, FaultRules, Link
@@ -54,8 +53,7 @@ class FaultPlan:
         seed: the seed of the per-link random generators.
         on_change: called after each change, in order, with the complete plan and a one-line
             summary of the change.
-        nodes: the nodes that exist, if they are known. A fault that names another one gives a
-            RuntimeWarning.
+        nodes: the nodes that exist, if they are known. A fault for another raises ValueError.
     """
 
     def __init__(
@@ -137,11 +135,10 @@ class FaultPlan:
         """
         if not 0 <= seconds <= 60:
             raise ValueError(f"a disk delay of {seconds} s: give seconds between 0 and 60")
-        named = sorted(nodes)
         if nodes and isinstance(nodes, str):
-            warn_caller(f"nodes is the text {nodes!r}, so no disk changes: write [{nodes!r}]")
-        else:
-            self._warn_of_unknown(named)
+            raise TypeError(f"nodes is the text {nodes!r}: write [{nodes!r}]")
+        named = sorted(nodes)
+        self._check_nodes(named)
         if not named:
             self._replace(
                 f"every sync takes {seconds:g} s", disk_delay=float(seconds), disk_delays={}
@@ -181,7 +178,7 @@ class FaultPlan:
         """Set the faults of one direction of a link; ValueError if it does not join two nodes."""
         link = _checked_link(sender, to)
         _check_faults(faults)
-        self._warn_of_unknown(link)
+        self._check_nodes(link)
         with self._lock:
             links = {**self._rules.links, link: faults}
             self._replace(f"link {sender} -> {to}: {faults.describe()}", links=links)
@@ -200,14 +197,14 @@ class FaultPlan:
             ValueError: there is no group, one is empty, or a node is in two of them.
         """
         sides = _checked_groups(groups)
-        self._warn_of_unknown(sorted(node for side in sides for node in side))
+        self._check_nodes(sorted(node for side in sides for node in side))
         text = " | ".join(",".join(sorted(side)) for side in sides)
         self._replace(f"partition {text}", groups=sides)
 
     def cut(self, sender: str, to: str) -> None:
         """Cut one direction of a link; ValueError if it does not join two nodes."""
         link = _checked_link(sender, to)
-        self._warn_of_unknown(link)
+        self._check_nodes(link)
         with self._lock:
             self._replace(f"cut {sender} -> {to}", cuts=self._rules.cuts | {link})
 
@@ -285,11 +282,11 @@ class FaultPlan:
             raise ValueError(f"not a fault plan: {error}") from error
         return plan
 
-    def _warn_of_unknown(self, names: Iterable[str]) -> None:
+    def _check_nodes(self, names: Iterable[str]) -> None:
         unknown = [name for name in names if name not in self._nodes]
         if self._nodes and unknown:
-            warn_caller(
-                f"there is no node {' or '.join(map(repr, unknown))}, so the fault misses it:"
+            raise ValueError(
+                f"there is no node {' or '.join(map(repr, unknown))}:"
                 f" choose from {', '.join(self._nodes)}"
             )
 

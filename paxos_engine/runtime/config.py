@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Generic, TypeAlias, TypeVar
 
-from paxos_engine.caller import user_path, warn_caller
+from paxos_engine.caller import user_path
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
@@ -218,20 +218,20 @@ class ClusterConfig:
             raise _field_error("base_port", f"is {self.base_port}: {advice}")
 
     def _check_loose_types(self) -> None:
-        """Warn of values with which a cluster runs, but not as was meant."""
+        """Refuse values with which a cluster would run, but not as was meant."""
         for name in _SWITCHES:
             value = getattr(self, name)
-            if value and isinstance(value, str):
-                warn_caller(f"{name} is the text {value!r}, which counts as True: give a bool")
+            if value and isinstance(value, str | bytes):
+                raise _field_error(name, f"is the text {value!r}: give True or False")
             object.__setattr__(self, name, bool(value))  # a recording can hold nothing else
         if self.record is None:
             return
-        unreadable = f"so {self.record} will be unreadable"
+        unreadable = f"so {self.record} would be unreadable"
         if type(self.seed) is not int:
-            warn_caller(f"seed is {self.seed!r:.60}, {unreadable}: give a whole number")
+            raise _field_error("seed", f"is {self.seed!r:.60}, {unreadable}: give a whole number")
         command: object = self.command
         if not isinstance(command, str):
-            warn_caller(f"command is {command!r:.60}, {unreadable}: give text")
+            raise _field_error("command", f"is {command!r:.60}, {unreadable}: give text")
 
     def _check_quorums(self) -> None:
         for name in ("phase1", "phase2"):
@@ -311,7 +311,7 @@ def _is_between(value: float, minimum: float, maximum: float) -> bool:
 
 def _path(name: str, value: Path | str | None) -> Path | None:
     if value == "":
-        warn_caller(f"{name} is empty, which means the working directory: give None for none")
+        raise _field_error(name, "is empty: give a path, or None for none")
     try:
         return None if value is None else user_path(value)
     except TypeError:

@@ -1,15 +1,16 @@
-"""Warns a program that waits for an answer which cannot come."""
+"""Refuses a program's wait for an answer that cannot come."""
 
 from __future__ import annotations
 
 import logging
 import threading
+import time
 import weakref
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Final
 
-from paxos_engine.caller import call_site, warn_caller
+from paxos_engine.caller import call_site, check_callback
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runner import HAS_THREADS
 from paxos_engine.runtime.interrupts import call_interruptibly
@@ -17,10 +18,16 @@ from paxos_engine.runtime.loop import NodeLoop
 
 NOT_STARTED: Final = "the cluster has not been started: call start(), or use it in a with block"
 
-IN_CALLBACK: Final = "a callback waits for an answer, but holds up the thread that delivers it"
+IN_CALLBACK: Final = (
+    "a callback cannot wait for an answer, because it holds up the thread that delivers it:"
+    " use submit_then(), or wait on another thread"
+)
 
 REMINDER_SECONDS: Final = 2.0
 """How long after its first command a program may take to start the cluster, without a word."""
+
+START_SECONDS: Final = 1.0
+"""How long a blocked caller gives another thread to call `start`, before it gets an error."""
 
 _log = logging.getLogger(__name__)
 
@@ -29,7 +36,7 @@ class ReplyFuture(Future[Reply]):
     """The future of a command.
 
     Args:
-        before_wait: called by a thread that is about to wait for the reply.
+        before_wait: called by a thread that is about to wait for the reply, and may refuse that.
     """
 
     def __init__(self, before_wait: Callable[[], None]) -> None:
@@ -46,19 +53,24 @@ class ReplyFuture(Future[Reply]):
         call_interruptibly(self._condition, self._announce_wait, timeout)
         return call_interruptibly(self._condition, super().exception, timeout)
 
+    def add_done_callback(self, fn: Callable[[Future[Reply]], object]) -> None:
+        """Call `fn` with this future once it is done. Raises TypeError if `fn` is async."""
+        check_callback("the callback", fn)
+        super().add_done_callback(fn)
+
     def _announce_wait(self, timeout: float | None) -> None:
         if timeout != 0 and not self.done():
             self._before_wait()
 
 
 def warn_on_thread(callback_thread: weakref.ref[threading.Thread]) -> None:
-    """Warn a caller that is about to wait for an answer on the thread that runs the callbacks."""
+    """Raise RuntimeError on the thread that runs the callbacks, which must not wait."""
     if threading.current_thread() is callback_thread():
-        warn_caller(IN_CALLBACK)
+        raise RuntimeError(IN_CALLBACK)
 
 
 class WaitGuard:
-    """Notices a wait on a cluster that has not been started, or in a callback.
+    """Refuses a wait on a cluster that has not been started, or in a callback.
 
     A program may submit first and start afterwards, so only waiting is a mistake, and only if it
     blocks the thread that made the cluster. Any other wait is logged if the start does not follow.
@@ -95,20 +107,28 @@ class WaitGuard:
                 self._reminder = reminder  # only now can a signal handler join it
 
     def before_wait(self) -> None:
-        """Warn at the caller's line if it is about to wait in vain."""
+        """Raise RuntimeError if the caller is about to wait in vain."""
         if not self._awaits_start:
             if any(loop.is_current for loop in self.loops):
-                warn_caller(IN_CALLBACK)
+                raise RuntimeError(IN_CALLBACK)
         elif self._holds_up_start():
-            self._cancel_reminder()
-            warn_caller(NOT_STARTED)
+            self._await_start()
         else:
             self._remind("this call")
 
     def warn_unless_started(self) -> None:
-        """Warn at the caller's line if it should have started the cluster first."""
+        """Raise RuntimeError if the caller should have started the cluster first."""
         if self._awaits_start and self._holds_up_start():
-            warn_caller(NOT_STARTED)
+            self._await_start()
+
+    def _await_start(self) -> None:
+        """Raise RuntimeError, unless another thread is about to start the cluster."""
+        self._cancel_reminder()
+        end = time.monotonic() + START_SECONDS
+        while self._awaits_start:
+            if time.monotonic() >= end:
+                raise RuntimeError(NOT_STARTED)
+            threading.Event().wait(0.001)  # a shared event would lock out a signal handler's stop
 
     def _holds_up_start(self) -> bool:
         """Return whether the caller made the cluster, and no other task can start it meanwhile."""

@@ -1,13 +1,12 @@
-"""A program's mistake is named at its own line. It is refused only if it could never have run."""
+"""A call that would do nothing, hang, or miss its aim raises an error that says what to do."""
 
 import asyncio
-import contextlib
 import logging
 import re
 import subprocess
 import sys
 import threading
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 
 import pytest
@@ -48,15 +47,25 @@ async def next_item(subscription):
 @pytest.mark.parametrize(
     "wait",
     [
-        lambda cluster: cluster.submit("x").result(0.001),
-        lambda cluster: cluster.submit("x").exception(0.001),
-        lambda cluster: cluster.subscribe().get(0.001),
+        lambda cluster: cluster.submit("x").result(WAIT_TIMEOUT),
+        lambda cluster: cluster.submit("x").exception(WAIT_TIMEOUT),
+        lambda cluster: cluster.subscribe().get(WAIT_TIMEOUT),
         lambda cluster: cluster.status("L1"),
     ],
 )
-def test_relying_on_a_cluster_that_was_not_started_is_warned_of(unstarted, wait):
-    with warns_once("has not been started"), contextlib.suppress(TimeoutError):
+def test_relying_on_a_cluster_that_was_not_started_is_refused(unstarted, wait, monkeypatch):
+    monkeypatch.setattr(waits, "START_SECONDS", 0.0)
+    with pytest.raises(RuntimeError, match="has not been started"):
         wait(unstarted)
+
+
+@pytest.mark.real_time
+def test_another_thread_may_start_the_cluster_while_its_maker_waits(unstarted, monkeypatch):
+    monkeypatch.setattr(waits, "START_SECONDS", WAIT_TIMEOUT)
+    starter = threading.Timer(0.05, unstarted.start)
+    starter.start()
+    assert unstarted.submit("incr n").result(WAIT_TIMEOUT).result == "1"
+    starter.join()
 
 
 @pytest.mark.real_time
@@ -104,22 +113,46 @@ def test_submitting_and_subscribing_before_the_start_is_no_mistake(unstarted, ca
     assert "paxos-reminder" not in [thread.name for thread in threading.enumerate()]
 
 
+def in_callback(client, call):
+    """Return what `call` returns in the callback of a command, or raise what it raises there."""
+    outcome = Future()
+
+    def told(reply):
+        try:
+            outcome.set_result(call())
+        except Exception as error:
+            outcome.set_exception(error)
+
+    client.submit_then("x", told)
+    return outcome.result(WAIT_TIMEOUT)
+
+
 @pytest.mark.real_time
-def test_a_callback_that_waits_for_an_answer_is_warned_of(unstarted):
-    returned = threading.Event()
-
-    def wait_for_another(outcome):
-        with contextlib.suppress(TimeoutError):
-            unstarted.submit("y").result(0.001)
-        returned.set()
-
-    unstarted.submit_then("x", wait_for_another)
-    with warns_once("a callback waits for an answer"), unstarted:
-        assert returned.wait(WAIT_TIMEOUT)
+@pytest.mark.parametrize("threads", ["one", "each"])
+@pytest.mark.parametrize(
+    "wait",
+    [
+        lambda cluster: cluster.submit("y").result(WAIT_TIMEOUT),
+        lambda cluster: cluster.submit("y").exception(WAIT_TIMEOUT),
+        lambda cluster: cluster.subscribe(from_instance=100).get(WAIT_TIMEOUT),
+    ],
+)
+def test_a_callback_may_not_wait(wait, threads):
+    with Cluster(ClusterConfig(threads=threads)) as cluster:
+        with pytest.raises(RuntimeError, match="a callback cannot wait"):
+            in_callback(cluster, lambda: wait(cluster))
+        assert cluster.submit("incr n").result(WAIT_TIMEOUT).result == "1"
 
 
 async def restore_later(self, snapshot):
     pass
+
+
+class AsyncHandler:
+    """A callback that is async, although it is no coroutine function."""
+
+    async def __call__(self, item):
+        pass
 
 
 @pytest.mark.parametrize(
@@ -154,19 +187,42 @@ def test_the_check_makes_no_machine_of_its_own():
 
 
 @pytest.mark.parametrize(
-    ("call", "warning"),
+    ("call", "problem"),
     [
-        (lambda c: c.faults.partition([{"l1", "A1"}]), "no node 'l1', so"),
+        (lambda c: c.faults.partition([{"l1", "A1"}]), "no node 'l1':"),
         (lambda c: c.faults.partition([{"L1"}, ["A6", "A7"]]), "no node 'A6' or 'A7'"),
         (lambda c: c.faults.cut("L1", "A9"), "no node 'A9'.*choose from A1"),
         (lambda c: c.faults.set_link("C2", "L1", PROFILES["lossy"]), "no node 'C2'"),
         (lambda c: c.faults.set_disk_delay(1, ["a1"]), "no node 'a1'"),
-        (lambda c: c.faults.set_disk_delay(1, "A1"), r"write \['A1'\]"),
+    ],
+)
+def test_a_fault_for_a_node_that_does_not_exist_changes_nothing(call, problem):
+    with new_cluster() as cluster:
+        with pytest.raises(ValueError, match=problem):
+            call(cluster)
+        assert cluster.faults.describe() == "calm"
+
+
+@pytest.mark.parametrize(
+    ("call", "error", "problem"),
+    [
+        (lambda c: c.faults.set_disk_delay(1, "A1"), TypeError, r"write \['A1'\]"),
+        (lambda c: c.submit_then("x", None), TypeError, "told is None"),
+        (lambda c: c.submit_then("x", AsyncHandler()), TypeError, "told is async"),
+        (lambda c: c.subscribe("now"), TypeError, "callback is 'now'"),
+        (lambda c: c.subscribe(restore_later), TypeError, "callback is async"),
+    ],
+)
+def test_a_call_that_would_miss_its_aim_is_refused(call, error, problem):
+    with new_cluster() as cluster, pytest.raises(error, match=problem):
+        call(cluster)
+
+
+@pytest.mark.parametrize(
+    ("call", "warning"),
+    [
         (lambda c: setattr(c, "faults", FaultPlan()), "keep their own plan"),
         (lambda c: c.forgets("A1", "powercut"), "no crash 'powercut'"),
-        (lambda c: c.submit_then("x", None), "told is None"),
-        (lambda c: c.subscribe("now"), "callback is 'now'"),
-        (lambda c: c.subscribe(restore_later), "callback is async"),
         (lambda c: c.subscribe(from_instance=1.5), "give a whole number"),
         (lambda c: c.subscribe(print).get(0), "has a callback"),
         (lambda c: (c.stop(), c.subscribe()), "the cluster has stopped"),
@@ -177,7 +233,13 @@ def test_a_call_that_misses_its_aim_is_warned_of(call, warning):
         call(cluster)
 
 
-def test_faults_of_nodes_that_exist_get_no_warning():
+@pytest.mark.real_time
+def test_an_async_callback_of_a_future_is_refused(unstarted):
+    with pytest.raises(TypeError, match="callback is async"):
+        unstarted.submit("x").add_done_callback(next_item)
+
+
+def test_faults_of_nodes_that_exist_take_effect():
     with new_cluster() as cluster:
         cluster.faults.partition([{"L1", "C1"}])
         cluster.faults.set_disk_delay(1, iter(["A5"]))
@@ -185,18 +247,19 @@ def test_faults_of_nodes_that_exist_get_no_warning():
 
 
 @pytest.mark.parametrize(
-    ("options", "warning"),
+    ("options", "problem"),
     [
-        ({"allow_empty_disk": "false"}, "counts as True"),
-        ({"data_dir": ""}, "means the working directory"),
-        ({"record": "x", "seed": None}, "x will be unreadable"),
-        ({"record": "x", "command": ["run"]}, "x will be unreadable"),
+        ({"allow_empty_disk": "false"}, "allow_empty_disk is the text 'false': give True or False"),
+        ({"accept_damaged_tail": b"0"}, "give True or False"),
+        ({"data_dir": ""}, "data_dir is empty"),
+        ({"record": "x", "seed": None}, "x would be unreadable"),
+        ({"record": "x", "command": ["run"]}, "x would be unreadable"),
     ],
 )
-def test_an_option_that_runs_but_not_as_meant_is_warned_of(options, warning):
-    with warns_once(warning):
+def test_an_option_that_would_not_work_as_meant_is_refused(options, problem):
+    with pytest.raises(ConfigError, match=problem):
         ClusterConfig(**options)
-    with warns_once(warning):
+    with pytest.raises(ConfigError, match=problem):
         replace(ClusterConfig(), **options)
 
 
@@ -304,21 +367,13 @@ def test_a_cluster_of_processes_refuses_the_same_machines(tmp_path, monkeypatch)
 @pytest.mark.real_time
 def test_a_connection_names_the_same_mistakes(tmp_path):
     sizes = {"leaders": 1, "acceptors": 1, "clients": 1}
-    returned = threading.Event()
-
-    def wait_for_another(outcome):
-        with contextlib.suppress(TimeoutError):
-            connection.submit("y").result(0.001)
-        returned.set()
-
     with LocalCluster(tmp_path / "demo", on_thread=True, **sizes):
         with connect(tmp_path / "demo") as connection, connection.subscribe() as history:
             assert isinstance(history, Subscription)
-            with warns_once("a callback waits for an answer"):
-                connection.submit_then("x", wait_for_another)
-                assert returned.wait(WAIT_TIMEOUT)
+            with pytest.raises(RuntimeError, match="a callback cannot wait"):
+                in_callback(connection, lambda: connection.submit("y").result(WAIT_TIMEOUT))
             assert history.get(WAIT_TIMEOUT).value == "x"
-            with warns_once("told is None"):
+            with pytest.raises(TypeError, match="told is None"):
                 connection.submit_then("z", None)
         with warns_once("the connection is closed"):
             connection.subscribe()
