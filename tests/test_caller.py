@@ -80,6 +80,13 @@ def test_every_path_of_every_command_is_a_user_path():
     assert {type(kind) for kind in kinds if isinstance(kind, click.Path | click.File)} == {UserPath}
 
 
+def test_an_empty_path_is_not_the_working_directory():
+    done = call("run", "--commands", "1", "--data-dir", "")
+    assert done.returncode == 2
+    assert "it is empty: give a path" in done.stderr
+    assert list(Path().iterdir()) == []
+
+
 def test_data_in_a_folder_named_tilde_stays_in_use_with_one_warning(home):
     assert increment(ClusterConfig(data_dir="./~/data")) == "1"
     with pytest.warns(RuntimeWarning, match=f"move it to use {home}/data") as warned:
