@@ -91,6 +91,16 @@ async def test_a_proxy_with_tls_may_keep_or_strip_its_prefix(tmp_path, prefix):
             assert await refusal(ann, headers=headers | {"Origin": "http://example.edu"}) == 403
 
 
+@pytest.mark.parametrize("other", ['state={"a": 1, "b": [2]}', "name=Ann Lee", "a,b=1", "flag"])
+async def test_the_cookie_of_another_program_on_the_host_does_not_hide_ours(tmp_path, other):
+    async with site(tmp_path) as served, student(served.link) as ann:
+        joined = await ann.request("join", {"name": "Ann"}, allow_redirects=False)
+        (cookie,) = joined.cookies.values()
+        ann.session.cookie_jar.clear()
+        headers = {"Cookie": f"{other}; {cookie.key}={cookie.value}"}
+        await (await ann.connect(headers=headers)).expect("ready")
+
+
 async def test_progress_survives_a_restart_a_new_link_and_a_lost_cookie(tmp_path):
     async with student("") as ann, student("") as namesake, student("") as phone:
         async with site(tmp_path) as first:
