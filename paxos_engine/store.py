@@ -23,11 +23,11 @@ class NoAnswerInTime(OutcomeUnknown, TimeoutError):
 class Store:
     """The key-value store of a `Cluster` or a `Connection`. Threads may share it.
 
-    Keys and values are any text, and are kept exactly. Anything else raises TypeError. The texts of
-    one call fit if they have up to 59,900 bytes as UTF-8. What does not fit raises ValueError.
+    Keys and values are any text, kept exactly. Other types raise TypeError. A call holds 59,900
+    bytes of UTF-8, and what does not fit raises ValueError.
 
-    Each call waits for its answer, or raises `OutcomeUnknown` like the future of `submit`. After
-    `timeout` seconds without an answer, that error is a TimeoutError too.
+    Each call waits for its answer, or raises `OutcomeUnknown`. After `timeout` seconds, that error
+    is a TimeoutError too.
 
     Raises:
         ValueError: the cluster has a state machine of your own.
