@@ -66,15 +66,16 @@ _DIALER_OPTIONS: Final = {
     zmq.RCVHWM: 0,
 }
 
-_LISTENER_OPTIONS: Final = {
-    zmq.RCVHWM: MAX_QUEUED,
-    # Free the descriptors of callers that have vanished. Heartbeats would also drop suspended ones.
+_KEEPALIVE_OPTIONS: Final = {
     zmq.TCP_KEEPALIVE: 1,
     zmq.TCP_KEEPALIVE_IDLE: 2,
     zmq.TCP_KEEPALIVE_INTVL: 1,
     zmq.TCP_KEEPALIVE_CNT: 4,
-    zmq.TCP_MAXRT: 4000,  # ignored on macOS, which frees them later
+    zmq.TCP_MAXRT: 4000,  # ignored on macOS
 }
+
+# Free the descriptors of callers that have vanished. Heartbeats would also drop suspended ones.
+_LISTENER_OPTIONS: Final = {zmq.RCVHWM: MAX_QUEUED, **_KEEPALIVE_OPTIONS}
 
 # Plain integers, because operations on enum flags are slow.
 READABLE: Final = int(zmq.POLLIN)
@@ -161,6 +162,7 @@ class Dialer:
         key: ClusterKey,
         address: Address,
         local: Address | None = None,
+        options: Mapping[zmq.SocketOption, int] = _DIALER_OPTIONS,
     ) -> None:
         self.address = address
         self.endpoint: Address | None = None  # the IP address that was dialled last
@@ -169,9 +171,7 @@ class Dialer:
         self._public = address
         self._local = local
         self._try_local_at = 0.0
-        self.socket = _new_socket(context, kind, key, MAX_REPLY_BYTES, _DIALER_OPTIONS)
-        self.socket.curve_serverkey = key.public
-        self.socket.immediate = True
+        self.socket = _dialing_socket(context, kind, key, options)
         self._down_since: float | None = None
         self._redial_at = 0.0
         self._may_move_at = 0.0
@@ -235,9 +235,7 @@ class Dialer:
     def _hang_up(self, now: float) -> None:
         self._is_closing = True
         self._redial_at = now
-        if self.endpoint is not None:
-            with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
-                self.socket.disconnect(f"tcp://{self.endpoint}")
+        _disconnect(self.socket, self.endpoint)
 
     def _dial(self, resolved: Address, now: float) -> None:
         if resolved != self.endpoint:
@@ -248,8 +246,50 @@ class Dialer:
         self._is_closing = False
         self.endpoint = resolved
         self.is_misdirected = False
-        self.socket.ipv6 = ":" in resolved.host
-        self.socket.connect(f"tcp://{resolved}")
+        _connect(self.socket, resolved)
+
+
+class PeerDialer(Dialer):
+    """The connection to a peer, which can fill the peer's queue and so must have no heartbeats.
+
+    libzmq aborts if it finds a heartbeat behind a full queue, on a connection that has died since.
+    TCP keepalive takes their place. That cannot see past a proxy, nor end a busy connection on
+    macOS. So a second connection carries only heartbeats, and the first is replaced along with it.
+    """
+
+    def __init__(
+        self,
+        context: zmq.Context[Socket],
+        key: ClusterKey,
+        address: Address,
+        local: Address | None = None,
+    ) -> None:
+        self._pulse = _dialing_socket(context, zmq.PUSH, key, _DIALER_OPTIONS)
+        self._had_pulse = False
+        super().__init__(context, zmq.PUSH, key, address, local, _KEEPALIVE_OPTIONS)
+
+    def check(self) -> bool:
+        """Return whether a message can be sent now. Call this regularly."""
+        has_pulse = bool(_events(self._pulse) & _WRITABLE)
+        if self._had_pulse and not has_pulse:
+            self.reconnect()
+        is_up = super().check()
+        self._had_pulse = is_up and has_pulse
+        return is_up
+
+    def close(self) -> None:
+        """Close both connections."""
+        self.socket.close()
+        self._pulse.close()
+
+    def _hang_up(self, now: float) -> None:
+        super()._hang_up(now)
+        self._had_pulse = False
+        _disconnect(self._pulse, self.endpoint)
+
+    def _dial(self, resolved: Address, now: float) -> None:
+        super()._dial(resolved, now)
+        _connect(self._pulse, resolved)
 
 
 def sends_greeting(address: Address, timeout: float) -> bool:
@@ -304,6 +344,29 @@ def bind_error(node: str, address: Address, error: OSError | zmq.ZMQError) -> Po
 
 def _events(socket: Socket) -> int:
     return int(socket.get(zmq.EVENTS))
+
+
+def _connect(socket: Socket, endpoint: Address) -> None:
+    socket.ipv6 = ":" in endpoint.host
+    socket.connect(f"tcp://{endpoint}")
+
+
+def _disconnect(socket: Socket, endpoint: Address | None) -> None:
+    if endpoint is not None:
+        with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
+            socket.disconnect(f"tcp://{endpoint}")
+
+
+def _dialing_socket(
+    context: zmq.Context[Socket],
+    kind: int,
+    key: ClusterKey,
+    options: Mapping[zmq.SocketOption, int],
+) -> Socket:
+    socket = _new_socket(context, kind, key, MAX_REPLY_BYTES, options)
+    socket.curve_serverkey = key.public
+    socket.immediate = True
+    return socket
 
 
 def _new_socket(

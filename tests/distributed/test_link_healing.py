@@ -13,12 +13,12 @@ from paxos_engine.distributed import transport
 from paxos_engine.distributed.address import Address
 from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.transport import Dialer, Listeners, drain
+from paxos_engine.distributed.transport import Dialer, Listeners, PeerDialer, drain
 from tests.distributed.harness import TIMEOUT, wait_for
 
 
 class Relay:
-    """Forwards the newest connection. The kernel acknowledges the bytes of silenced ones."""
+    """Forwards connections. The kernel acknowledges the bytes of silenced ones."""
 
     def __init__(self, target: Address, stack: ExitStack) -> None:
         self._target = target
@@ -35,7 +35,7 @@ class Relay:
             if ready[0] is self._listener:
                 near = self._stack.enter_context(self._listener.accept()[0])
                 far = self._stack.enter_context(socket.create_connection(self._target, TIMEOUT))
-                self._ends = {near: far, far: near}
+                self._ends |= {near: far, far: near}
                 continue
             try:
                 data = ready[0].recv(1 << 16)
@@ -43,13 +43,12 @@ class Relay:
             except ConnectionError:
                 data = b""
             if not data:
-                self.silence()
+                del self._ends[self._ends.pop(ready[0])]
 
 
-@pytest.mark.parametrize(
-    ("dialing", "listening"), [(zmq.PUSH, zmq.PULL), (zmq.DEALER, zmq.ROUTER)], ids=["peer", "rpc"]
-)
-def test_a_silent_connection_is_replaced(monkeypatch, dialing, listening):
+@pytest.mark.parametrize("listening", [zmq.PULL, zmq.ROUTER], ids=["peer", "rpc"])
+def test_a_silent_connection_is_replaced(monkeypatch, listening):
+    monkeypatch.delitem(transport._KEEPALIVE_OPTIONS, zmq.TCP_MAXRT)
     monkeypatch.delitem(transport._LISTENER_OPTIONS, zmq.TCP_MAXRT)
     for option in (zmq.HEARTBEAT_IVL, zmq.HEARTBEAT_TIMEOUT):
         monkeypatch.setitem(
@@ -61,15 +60,21 @@ def test_a_silent_connection_is_replaced(monkeypatch, dialing, listening):
         listeners = stack.enter_context(closing(Listeners(key)))
         server = listeners.listen(listening, "A1", address, 1000)
         relay = Relay(address, stack)
-        dialer = Dialer(listeners.context, dialing, key, relay.address)
+        if listening == zmq.PULL:
+            dialer = PeerDialer(listeners.context, key, relay.address)
+        else:
+            dialer = Dialer(listeners.context, zmq.DEALER, key, relay.address)
         assert dialer.socket.get(zmq.TCP_MAXRT) == 0
 
         def deliver(text: bytes) -> bool:
+            dialer.check()
             dialer.send(text)
             relay.forward()
             return text in [*drain(server, 1000)]
 
         wait_for(lambda: deliver(b"before"))
+        wait_for(lambda: deliver(b"again") and getattr(dialer, "_had_pulse", True))
         relay.silence()
         wait_for(lambda: deliver(b"after"))
-        assert dialer.socket.get(zmq.RCVHWM) == 0  # or libzmq could abort here
+        # Or libzmq could abort: a peer's queue fills up while it stands still, and so could ours.
+        assert dialer.socket.get(zmq.HEARTBEAT_IVL if listening == zmq.PULL else zmq.RCVHWM) == 0

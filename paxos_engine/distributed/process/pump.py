@@ -13,7 +13,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.disk_guard import DiskGuard
 from paxos_engine.distributed.process.identity_check import IdentityCheck, shares_port
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.transport import Dialer, Listeners, drain
+from paxos_engine.distributed.transport import Listeners, PeerDialer, drain
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Refused
@@ -76,8 +76,8 @@ class ZmqPump(Sender):
         self._beacon_prefix = _BEACON + spec.fingerprint.encode()
         self._outbox: list[tuple[str, bytes, range]] = []
         self._peers = {
-            peer: Dialer(
-                listeners.context, zmq.PUSH, key, spec.nodes[peer], spec.local_address(peer, "peer")
+            peer: PeerDialer(
+                listeners.context, key, spec.nodes[peer], spec.local_address(peer, "peer")
             )
             for peer in (spec.nodes if name in spec.leaders else spec.leaders)
             if peer != name
@@ -165,7 +165,7 @@ class ZmqPump(Sender):
         """Close all sockets."""
         self.socket.close()
         for peer in self._peers.values():
-            peer.socket.close()
+            peer.close()
         for check in self._identity_checks.values():
             check.close()
 
