@@ -57,6 +57,7 @@ class Runner:
     """
 
     has_real_sockets = True
+    has_threads = True  # so the workers go on while a caller blocks
     process_cpu_clock: Callable[[], float] = time.process_time
     heap_size: Callable[[], int] = sys.getallocatedblocks
     new_socket: Callable[..., socket.socket] = socket.socket

@@ -8,6 +8,7 @@ from typing import Protocol
 from paxos_engine import ClusterConfig, ClusterView, FaultPlan, Past, Reply, Violation
 from paxos_engine.checks.base import Invariant
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.runtime.endings import without_unanswered_log
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.trace.hub import Trace
 
@@ -74,8 +75,8 @@ class LiveCluster(ObservedCluster, Protocol):
     def start(self) -> object:
         """Start the background threads."""
 
-    def stop(self) -> None:
-        """Stop the background threads and complete the recording. Idempotent."""
+    def stop(self, *, wait: bool = True) -> None:
+        """Stop the background threads and complete the recording; see `Cluster.stop`."""
 
     def submit(self, value: str | bytes) -> Future[Reply]:
         """Submit a value."""
@@ -100,3 +101,9 @@ class LiveCluster(ObservedCluster, Protocol):
 
     def recover(self, node: str) -> None:
         """Bring a node back, or raise ValueError with the reason."""
+
+
+def stop_at_once(cluster: LiveCluster) -> None:
+    """Stop without waiting for commands or logging them, for a caller that reports them itself."""
+    with without_unanswered_log():
+        cluster.stop(wait=False)

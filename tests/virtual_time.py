@@ -29,6 +29,8 @@ class VirtualTime(Runner):
         turn_seconds: how long a round of turns takes.
     """
 
+    has_threads = False
+
     def __init__(self) -> None:
         self.now = 1000.0
         self.call_seconds = 0.0

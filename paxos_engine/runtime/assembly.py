@@ -19,6 +19,7 @@ from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, FaultsChanged
 from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.runner import Runner
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disks import Disks
@@ -114,8 +115,7 @@ class Assembly:
             )
             if not config.has_thread_each:  # with disks, slices gain nothing and cost throughput
                 self.loops[0].between_turns = self.observers.watch.check_slice
-            self.lifecycle = Lifecycle(self._start_all, self._stop_all, self.loops, self.histories)
-            self.lifecycle.skip_own_warning = self.failures.skip_own_warning
+            self.lifecycle = self._new_lifecycle()
             undo.pop_all()
 
     def __del__(self) -> None:
@@ -180,9 +180,21 @@ class Assembly:
             steps += [self.observers.stop]
         else:  # the recording needs the last inputs, and the past needs the last events
             steps += [self._journal_writer.stop, self.observers.stop, self._journal_writer.flush]
+        steps += [self._end_submissions, self.submissions.ending.log_unanswered]
         # Subscribers come last: they may be slow, or wait for the answer to a command.
-        for step in (*steps, self._end_submissions, self.histories.close):
+        for step in (*steps, self.histories.close):
             self._attempt(step)
+
+    def _can_answer(self) -> bool:
+        """Return whether enough nodes are up to answer a command while the caller waits."""
+        if not self._runner.has_threads or self.failures.fatal is not None:
+            return False
+        up = {name for name, running in self.running.items() if running.status == "up"}
+        states = [self.histories.leader(name).state for name in self.leaders if name in up]
+        needed = self.quorums.phase2
+        if LeaderState.PRIMARY not in states:
+            needed = max(needed, self.quorums.phase1)
+        return CLIENT in up and bool(states) and len(up.intersection(self.acceptors)) >= needed
 
     def _attempt(self, step: Callable[[], None]) -> None:
         try:
@@ -211,7 +223,7 @@ class Assembly:
         make_error: Callable[[], OutcomeUnknown] | None = self.failures.fatal
         if make_error is None and self.errors:
             make_error = partial(OutcomeUnknown, f"the cluster has stopped ({self.errors[0]})")
-        self.submissions.close(make_error, self.lifecycle.ending)
+        self.submissions.close(make_error)
 
     def _fail_waiters(self) -> None:
         """End all commands and subscriptions, because too few nodes are left to answer."""
@@ -274,6 +286,18 @@ class Assembly:
         for name in self.leaders:
             running = self.running[name]
             running.post(partial(running.node.call, call))
+
+    def _new_lifecycle(self) -> Lifecycle:
+        lifecycle = Lifecycle(
+            self._start_all,
+            self._stop_all,
+            self.loops,
+            self.histories,
+            self.submissions,
+            self._can_answer,
+        )
+        lifecycle.skip_own_warning = self.failures.skip_own_warning
+        return lifecycle
 
     def _new_journal_writer(self) -> JournalWriter | None:
         writer = make_journal_writer(

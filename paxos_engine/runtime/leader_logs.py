@@ -141,6 +141,12 @@ class LeaderLogs:
         for subscription in self._subscriptions:
             subscription._finish(make_error)
 
+    def await_callbacks(self) -> None:
+        """Wait until the callbacks have had the commands that are applied now, or stand still."""
+        last = max(log.applied_up_to for log in self._logs())
+        for subscription in self._subscriptions:
+            subscription._await_callback(last)
+
     def close(self) -> None:
         """End every subscription after its last command."""
         self._closed = True

@@ -26,6 +26,7 @@ class LogWatch:
 
     def __init__(self, node: Node) -> None:
         self.due_at = 0.0 if node.disk.kind == "disk" else None
+        self.is_on = True
         self._node = node
         self._fault: LogFault | None = None
         self._absent_since = math.inf
@@ -76,4 +77,4 @@ class LogWatch:
 
     def _verify(self) -> LogFault | None:
         # A crashed node has no memory to save, and reads its log again before it votes.
-        return None if self._node.status == "crashed" else self._node.disk.verify()
+        return self._node.disk.verify() if self.is_on and self._node.status != "crashed" else None

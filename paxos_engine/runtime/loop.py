@@ -15,7 +15,7 @@ from collections.abc import Callable, Sequence
 from typing import Final, TypeAlias
 
 from paxos_engine.roles.effects import earliest
-from paxos_engine.runner import THREADS, Runner
+from paxos_engine.runner import THREADS, Runner, timed_join
 from paxos_engine.runtime.interrupts import send_wake_up
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.scheduler import TurnScheduler
@@ -105,6 +105,7 @@ class NodeLoop:
         self._selector = runner.new_selector()
         self._due: dict[RunningNode, float | None] = dict.fromkeys(self._nodes, 0.0)
         self._thread_id: int | None = None
+        self._thread: threading.Thread | None = None
         self._join: Callable[[], None] = lambda: None
         for node in self._nodes:
             node.on_post = self._wake
@@ -147,6 +148,18 @@ class NodeLoop:
         for node in self._nodes:
             node.close()
 
+    def join_briefly(self, seconds: float) -> None:
+        """Wait for the thread for `seconds`, even if it has yet to run."""
+        if self._thread is None:
+            threading.Event().wait(seconds)  # `time.sleep` may be unpatched, and block greenlets
+        else:
+            timed_join(self._thread, seconds)
+
+    def stop_watching_logs(self) -> None:
+        """Let the nodes take no notice if their logs are deleted."""
+        for node in self._nodes:
+            node.log_watch.is_on = False
+
     def _wake(self) -> None:
         if self._woken or self.is_current:
             return  # the loop checks for posted work before it sleeps
@@ -169,6 +182,7 @@ class NodeLoop:
 
     def run(self) -> None:
         """Serve the nodes until stopped. A bug in the loop breaks them all."""
+        self._thread = threading.current_thread()
         self._thread_id = threading.get_ident()
         try:
             while not self._stopping:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import logging
 import threading
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 from typing import Final, TypeAlias
@@ -22,6 +22,7 @@ from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Waiting
 from paxos_engine.roles.history.store_commands import is_store_command
 from paxos_engine.roles.messages import Reply
+from paxos_engine.runtime.endings import PATIENCE_SECONDS, Ending
 from paxos_engine.runtime.failures import NotSent, OutcomeUnknown, not_sent
 from paxos_engine.runtime.interrupts import call_interruptibly
 from paxos_engine.runtime.long_results import ResultTooLong, whole_or_error
@@ -31,8 +32,7 @@ from paxos_engine.runtime.waits import ReplyFuture
 CLIENT: Final = "C1"
 """The client of a running cluster."""
 
-BLOCK_ENDS: Final = "the with block ends"
-PROGRAM_EXITS: Final = "the program exits"
+_STOPPED: Final = partial(OutcomeUnknown, "the cluster has stopped")
 
 _log = logging.getLogger(__name__)
 
@@ -106,26 +106,6 @@ def is_cancelled(callback: OutcomeCallback) -> bool:
     return type(callback) is FutureCallback and callback.future.cancelled()
 
 
-def is_normal_exit(error: tuple[object, ...]) -> bool:
-    """Return whether the arguments of `__exit__` show no exception, or only that of `sys.exit`."""
-    return not any(error) or any(isinstance(part, SystemExit) for part in error)
-
-
-def log_unanswered(ending: str, queued: Iterable[OutcomeCallback], sent: int) -> None:
-    """Log the commands that an `ending` such as `BLOCK_ENDS` leaves without a reply, if any."""
-    unsent = sum(not is_cancelled(callback) for callback in queued)
-    if unsent or sent:
-        _log.warning(
-            "%s with %d unanswered %s (never sent: %d, outcome unknown: %d): first call result()"
-            " on the futures that submit returns",
-            ending,
-            unsent + sent,
-            "command" if unsent + sent == 1 else "commands",
-            unsent,
-            sent,
-        )
-
-
 class Submissions:
     """The unanswered commands of one client, with their callbacks.
 
@@ -135,12 +115,16 @@ class Submissions:
 
     Attributes:
         has_store: whether the values go through `callback_for_store`.
+        is_refusing: whether new commands get `NotSent`, while the others go on.
+        ending: counts the commands, for whoever waits for them.
     """
 
     def __init__(
         self, wake: Callable[[], None], publish: Callable[[Waiting], None] = lambda event: None
     ) -> None:
         self.has_store = False
+        self.is_refusing = False
+        self.ending = Ending(PATIENCE_SECONDS)
         self._wake = wake
         self._publish = publish
         self._waiting_reported = False  # the last `Waiting` event had a nonzero count
@@ -154,6 +138,10 @@ class Submissions:
     def unanswered(self) -> int:
         """How many commands have no outcome yet."""
         return len(self._queued) + len(self._callbacks)
+
+    def cancellations(self) -> list[bool]:
+        """Return for each queued command whether it has been cancelled."""
+        return [is_cancelled(callback) for _, callback in self._queued.copy()]
 
     def submit(
         self, value: str | bytes, before_wait: Callable[[], None] = lambda: None
@@ -178,9 +166,10 @@ class Submissions:
 
     def _enqueue(self, value: str | bytes, callback: OutcomeCallback) -> None:
         with self._lock:
-            refusal = self._refusal
+            refusal = self._refusal or (_STOPPED if self.is_refusing else None)
             is_first = not self._queued  # before the append, which a signal handler's may follow
             if refusal is None:
+                self.ending.submitted += 1
                 self._queued.append((value, callback))
                 if self._refusal is not None:  # such a handler has stopped an unstarted cluster
                     self.close(self._refusal)
@@ -204,6 +193,7 @@ class Submissions:
             batch = [self._queued.popleft() for _ in range(count)]
             more = len(self._queued)
         batch = [submission for submission in batch if start_command(submission[1])]
+        self.ending.note_cancelled(count - len(batch))
         if more or self._waiting_reported:
             self._report_waiting(more, "more were submitted than one turn can send")
         self._callbacks.update(enumerate([callback for _, callback in batch], last + 1))
@@ -240,7 +230,7 @@ class Submissions:
         if has_later:
             self._wake()
         for _, callback in marked:
-            deliver_outcome(callback, NotSent("given up before it was asked for"))
+            end_command(self.ending, callback, NotSent("given up before it was asked for"))
         return True
 
     def on_answered(self, event: Answered) -> None:
@@ -250,30 +240,25 @@ class Submissions:
             return
         if event.outcome == "chosen":
             reply = Reply(event.client, event.sequence, event.instance, event.result)
-            deliver_outcome(callback, whole_or_error(reply))
+            end_command(self.ending, callback, whole_or_error(reply))
         else:
-            deliver_outcome(callback, OutcomeUnknown(f"outcome unknown: {event.result}"))
+            end_command(self.ending, callback, OutcomeUnknown(f"outcome unknown: {event.result}"))
 
-    def close(
-        self, make_error: Callable[[], OutcomeUnknown] | None = None, ending: str = ""
-    ) -> None:
+    def close(self, make_error: Callable[[], OutcomeUnknown] | None = None) -> None:
         """End all unanswered and all later commands; `make_error` replaces the usual exception.
 
-        Call this on the client's loop, or once the client takes no more turns. With an `ending`
-        for `log_unanswered`, the commands are logged too.
+        Call this on the client's loop, or once the client takes no more turns.
         """
         with self._lock:
-            self._refusal = make_error or partial(OutcomeUnknown, "the cluster has stopped")
+            self._refusal = make_error or _STOPPED
             waiting = self._callbacks
             self._callbacks = {}  # so that no callback runs twice
         queued = self._drain_queued()
-        if ending:
-            log_unanswered(ending, queued, len(waiting))
         make_error = make_error or partial(OutcomeUnknown, "the cluster stopped before the answer")
         for callback in waiting.values():
-            deliver_outcome(callback, make_error())
+            end_command(self.ending, callback, make_error())
         for callback in queued:
-            deliver_outcome(callback, not_sent(make_error()))
+            end_command(self.ending, callback, not_sent(make_error()))
 
     def _drain_queued(self) -> list[OutcomeCallback]:
         """Empty the queue, and return the callbacks of the removed commands."""
@@ -282,6 +267,17 @@ class Submissions:
             self._queued.clear()
             self._give_up_count = None
         return waiting
+
+
+def end_command(ending: Ending, callback: OutcomeCallback, outcome: ReplyOrError) -> None:
+    """Deliver the outcome of a command that `ending` has counted as submitted."""
+    ending.decided += 1
+    if isinstance(outcome, OutcomeUnknown) and not is_cancelled(callback):
+        ending.note_error(outcome)
+    try:
+        deliver_outcome(callback, outcome)
+    finally:
+        ending.ended += 1
 
 
 def deliver_outcome(callback: OutcomeCallback, outcome: ReplyOrError) -> None:

@@ -34,6 +34,7 @@ from paxos_engine.roles.history.store_commands import (
     read_command,
 )
 from paxos_engine.roles.values import MAX_COMMAND_BYTES
+from paxos_engine.runtime.endings import without_unanswered_log
 from paxos_tui.commands.shared.cluster_dir import (
     directory_argument,
     json_option,
@@ -166,7 +167,7 @@ def _has_input() -> bool:
 
 
 class _Session:
-    """Submits one command at a time, because commands in flight together may be reordered."""
+    """Submits one command at a time, so that none follows one that has failed."""
 
     def __init__(self, directory: Path, timeout: float, as_json: bool, has_store: bool) -> None:
         self._directory = directory
@@ -180,7 +181,8 @@ class _Session:
 
     def close(self) -> None:
         if self._connection is not None:
-            self._connection.close()
+            with without_unanswered_log():  # we have waited for each command, and told of it
+                self._connection.close(wait=False)
 
     def submit_lines(self, lines: Iterator[str]) -> None:
         for self._line, line in enumerate(lines, 1):

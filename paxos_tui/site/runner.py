@@ -33,6 +33,7 @@ class LoopRunner(Runner):
     """Steps the workers between the console's messages, and keeps their datagrams in memory."""
 
     has_real_sockets = False
+    has_threads = False
 
     def __init__(self) -> None:
         super().__init__()

@@ -17,7 +17,7 @@ from types import SimpleNamespace
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown
-from paxos_engine.runtime import deadlock, lifecycle
+from paxos_engine.runtime import deadlock, lifecycle, submissions
 from tests.runtime.driving import WAIT_TIMEOUT, until
 from tests.runtime.interrupting import at_each_line, interrupted_at, result_in_time
 
@@ -55,6 +55,7 @@ CALLS = {
 @pytest.fixture(autouse=True)
 def _quick_polls(monkeypatch):
     monkeypatch.setattr(deadlock, "POLL_SECONDS", 0.005)
+    monkeypatch.setattr(submissions, "PATIENCE_SECONDS", 0.05)
 
 
 def has_stopped(cluster):

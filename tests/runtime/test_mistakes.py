@@ -96,8 +96,9 @@ def test_a_command_that_waits_unseen_for_the_start_is_logged_once(unstarted, cap
     unstarted.submit("y")
     until(lambda: caplog.messages)
     unstarted.stop()
-    (message,) = caplog.messages
+    (message, at_stop) = caplog.messages
     assert re.match(r".*/tests/.*\.py:\d+: .* has not been started", message)
+    assert at_stop.startswith("the cluster stops with 2 unanswered commands")
 
 
 @pytest.mark.real_time

@@ -1,80 +1,211 @@
-"""Commands that a with block or a program leaves unanswered are logged, and not awaited."""
+"""`stop`, `close` and the end of a block wait for commands, and log those that they give up."""
 
 import atexit
+import gc
 import random
-import subprocess
 import sys
+import threading
 import weakref
+from contextlib import ExitStack, suppress
 from functools import partial
 from types import SimpleNamespace
 
 import pytest
 
-from paxos_engine import Cluster, NotSent, connect
+from paxos_engine import Cluster, ClusterConfig, NotSent, OutcomeUnknown, connect
 from paxos_engine.distributed.client.connection import Connection
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.runtime.lifecycle import Lifecycle
+from paxos_engine.runtime import endings, lifecycle, submissions
+from paxos_engine.runtime.endings import Ending
 from tests.distributed.harness import LocalCluster
-from tests.runtime.driving import WAIT_TIMEOUT, new_cluster
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, until
+from tests.runtime.interrupting import result_in_time
+
+pytestmark = pytest.mark.real_time
+
+FOR_EVER = 1e6
 
 
-@pytest.fixture(params=["cluster", pytest.param("connection", marks=pytest.mark.real_time)])
-def silent(request, tmp_path):
-    """Return a cluster whose clock stands still, or a connection to nodes that do not run."""
-    if request.param == "cluster":
-        return new_cluster()
-    return Connection(plan_cluster(tmp_path), ClusterKey.generate(), WAIT_TIMEOUT)
+def end(client, **options):
+    return client.stop(**options) if isinstance(client, Cluster) else client.close(**options)
 
 
-def test_a_block_logs_the_commands_that_were_not_cancelled(silent, caplog):
-    with silent:
-        silent.submit("a")
-        silent.submit_then("b", lambda outcome: None)
-        assert silent.submit("c").cancel()
-    (message,) = caplog.messages
-    assert message.startswith("the with block ends with 2 unanswered commands")
-    assert "call result()" in message
+def small_cluster(acceptors=1, **options):
+    timing = {"election_timeout": 0.1, "heartbeat_every": 0.02}
+    return Cluster(ClusterConfig(leaders=1, acceptors=acceptors, **timing, **options))
 
 
-@pytest.mark.parametrize("code", [0, 1])
-def test_a_block_that_sys_exit_ends_logs_them_too(silent, code, caplog):
-    silent.submit("a")
-    with pytest.raises(SystemExit, match=str(code)), silent:
-        sys.exit(code)
-    (message,) = caplog.messages
-    assert message.startswith("the with block ends with 1 unanswered command")
+@pytest.fixture
+def _patient(monkeypatch):
+    monkeypatch.setattr(submissions, "PATIENCE_SECONDS", FOR_EVER)
 
 
-def test_a_block_that_raises_logs_nothing(silent, caplog):
-    with pytest.raises(TimeoutError), silent:
-        silent.submit("a").result(0)
+@pytest.fixture(params=["cluster", "connection"])
+def silent(request, tmp_path, monkeypatch):
+    """Return a function of the patience that makes a client which gets no answers."""
+
+    def make(patience):
+        if request.param == "connection":
+            return Connection(plan_cluster(tmp_path), ClusterKey.generate(), patience)
+        monkeypatch.setattr(submissions, "PATIENCE_SECONDS", patience)
+        cluster = small_cluster()
+        cluster.faults.partition([{"C1"}])
+        return cluster.start()
+
+    return make
+
+
+@pytest.mark.usefixtures("_patient")
+@pytest.mark.parametrize("how", ["block", "stop", "sys.exit"])
+def test_a_normal_end_waits_for_every_command(how, caplog):
+    with suppress(SystemExit), small_cluster() as it:
+        futures = [it.submit("incr n") for _ in range(300)]
+        if how == "stop":
+            it.stop()
+            assert futures[-1].done()
+        elif how == "sys.exit":
+            sys.exit(1)
+    assert [future.result(0).result for future in futures] == [str(n) for n in range(1, 301)]
     assert caplog.messages == []
 
 
-def test_a_program_that_stops_on_purpose_is_not_told(silent, caplog):
-    stop = silent.stop if isinstance(silent, Cluster) else silent.close
-    with silent:
-        silent.submit("a")
-        stop()
+@pytest.mark.usefixtures("_patient")
+def test_a_stop_refuses_new_commands_while_it_waits():
+    cluster = small_cluster()
+    late = []
+    cluster.submit_then("incr n", lambda _: cluster.stop() or late.append(cluster.submit("incr n")))
+    others = [cluster.submit("incr n") for _ in range(2000)]
+    cluster.start()
+    assert others[-1].result(WAIT_TIMEOUT).result == "2001"
+    cluster.stop()
+    assert isinstance(late[0].exception(0), NotSent)
+
+
+def test_the_wait_lasts_while_answers_come_and_ends_after_a_silence(monkeypatch):
+    now = 0.0
+    monkeypatch.setattr(endings, "time", SimpleNamespace(monotonic=lambda: now))
+    ending = Ending(endings.PATIENCE_SECONDS)
+    ending.submitted = 100
+    for _ in ending.waiting():
+        now += 1
+        if now <= 40 and now % 4 == 0:
+            ending.ended += 1
+    assert now == 45
+
+
+def test_the_wait_leaves_out_later_commands():
+    ending = Ending(FOR_EVER)
+    ending.submitted = 3
+    for _ in ending.waiting():
+        ending.submitted += 1
+        ending.ended += 1
+    assert ending.ended == 3
+
+
+@pytest.mark.usefixtures("_patient")
+def test_a_long_wait_for_answers_is_not_reported_as_a_stall(monkeypatch, caplog):
+    cluster = small_cluster().start()
+    ending = cluster._parts.submissions.ending
+    rounds = iter(range(3))
+
+    def join(thread, timeout=None):
+        ending.decided += 1
+        return next(rounds, None) is None and thread.join() is None
+
+    monkeypatch.setattr(lifecycle, "join_unless_deadlocked", join)
+    cluster.stop()
     assert caplog.messages == []
+
+
+@pytest.mark.usefixtures("_patient")
+@pytest.mark.parametrize("down", [["A1", "A2"], ["L1"]])
+@pytest.mark.parametrize("fault", ["crash", "fail", "pause"])
+def test_a_cluster_with_too_few_nodes_does_not_wait(fault, down, caplog):
+    cluster = small_cluster(acceptors=3).start()
+    for name in down:
+        getattr(cluster, fault)(name)
+    future = cluster.submit("incr n")
+    result_in_time(cluster.stop)
+    assert isinstance(future.exception(0), OutcomeUnknown)
+    (message,) = caplog.messages
+    assert message.startswith("the cluster stops with 1 unanswered command (")
+
+
+@pytest.mark.usefixtures("_patient")
+def test_a_cluster_with_a_minority_down_waits():
+    with small_cluster(acceptors=3) as cluster:
+        cluster.crash("A1")
+        future = cluster.submit("incr n")
+    assert future.result(0).result == "1"
+
+
+@pytest.mark.usefixtures("_patient")
+def test_a_cluster_without_a_primary_needs_the_quorum_of_phase_one():
+    cluster = small_cluster(acceptors=3, phase1=3, phase2=1)
+    cluster.fail("A1")
+    future = cluster.start().submit("incr n")
+    result_in_time(cluster.stop)
+    assert isinstance(future.exception(0), OutcomeUnknown)
+
+
+def test_a_block_gives_up_and_logs_the_commands_that_were_not_cancelled(silent, caplog):
+    with silent(0.3) as client:
+        client.submit("a")
+        client.submit_then("b", lambda outcome: None)
+        count = 2 if client.submit("c").cancel() else 3
+    (message,) = caplog.messages
+    assert message.startswith(f"the with block ends with {count} unanswered commands")
+
+
+@pytest.mark.parametrize("error", [TimeoutError, KeyboardInterrupt])
+def test_a_block_that_raises_does_not_wait(silent, error, caplog):
+    def fail():
+        with suppress(error), silent(FOR_EVER) as client:
+            client.submit("a")
+            raise error
+
+    result_in_time(fail)
+    (message,) = caplog.messages
+    assert message.startswith("the with block ends with 1 unanswered command (")
+
+
+def test_an_end_during_ctrl_c_does_not_wait(silent):
+    client = silent(FOR_EVER)
+    future = client.submit("a")
+
+    def interrupt():
+        with suppress(KeyboardInterrupt), ExitStack() as stack:
+            stack.callback(end, client)
+            raise KeyboardInterrupt
+
+    result_in_time(interrupt)
+    assert isinstance(future.exception(0), OutcomeUnknown)
+
+
+def test_wait_false_also_ends_the_wait_of_another_thread(silent, caplog):
+    client = silent(FOR_EVER)
+    client.submit("a")
+    waiter = threading.Thread(target=end, args=[client], daemon=True)
+    waiter.start()
+    until(lambda: client.submit("b").done())  # it is refused
+    result_in_time(lambda: end(client, wait=False))
+    result_in_time(waiter.join)
+    (message,) = caplog.messages
+    assert "unanswered command" in message
 
 
 def test_the_exit_frees_a_cluster_without_unregistering_its_handler(monkeypatch):
+    cluster = new_cluster()
     handlers = []
     unregistered = []
     monkeypatch.setattr(atexit, "register", lambda *call: handlers.append(partial(*call)))
     monkeypatch.setattr(atexit, "unregister", unregistered.append)
-    calls = []
-    histories = SimpleNamespace(in_callback=False, join=lambda: None, wait_for_subscribe=id)
-    lifecycle = Lifecycle(lambda: None, lambda: calls.append("end"), [], histories)
-    lifecycle.start()
-    lifecycle = weakref.ref(lifecycle)
-    (handler,) = handlers
-    handler()
-    assert calls == ["end"]
-    assert lifecycle() is None
-    assert unregistered == []
+    cluster.start().stop()
+    freed = weakref.ref(cluster._parts.lifecycle)
+    del cluster
+    gc.collect()
+    assert (len(handlers), freed(), unregistered) == (1, None, [])
 
 
 def compare_log_with_futures(open_client, caplog):
@@ -85,6 +216,7 @@ def compare_log_with_futures(open_client, caplog):
             futures = [client.submit("incr n") for _ in range(rng.choice([1, 10, 300]))]
             if rng.random() < 0.5:
                 rng.choice(futures).result(WAIT_TIMEOUT)
+            end(client, wait=False)
         errors = [error for future in futures if (error := future.exception(0))]
         unsent = sum(isinstance(error, NotSent) for error in errors)
         counts = f"(never sent: {unsent}, outcome unknown: {len(errors) - unsent})"
@@ -92,27 +224,7 @@ def compare_log_with_futures(open_client, caplog):
 
 
 @pytest.mark.slow
-@pytest.mark.real_time
 def test_the_numbers_are_those_of_the_futures(tmp_path, caplog):
     compare_log_with_futures(Cluster, caplog)
     with LocalCluster(tmp_path / "demo", leaders=1, acceptors=1, clients=1):
         compare_log_with_futures(lambda: connect(tmp_path / "demo"), caplog)
-
-
-FORGETFUL = """
-from paxos_engine import Cluster, ClusterConfig
-cluster = Cluster(ClusterConfig(acceptors=1)){start}
-cluster.faults.partition([{{"C1"}}])
-for _ in range(100):
-    cluster.submit("incr n")
-"""
-
-
-@pytest.mark.slow
-@pytest.mark.real_time
-@pytest.mark.parametrize("start", [".start()", ""])
-def test_an_exit_logs_one_line_and_keeps_its_code(start):
-    command = [sys.executable, "-W", "error", "-c", FORGETFUL.format(start=start)]
-    done = subprocess.run(command, capture_output=True, text=True, check=True, timeout=120)
-    (line,) = done.stderr.splitlines()
-    assert line.startswith("the program exits with 100 unanswered commands")

@@ -27,6 +27,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles.events import Skipped, Violation
 from paxos_engine.roles.history.machine import error_text
 from paxos_engine.roles.messages import Reply
+from paxos_engine.runtime.endings import is_normal_exit, without_unanswered_log
 from paxos_engine.runtime.observers import make_header
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.trace.hub import MergedTrace
@@ -142,12 +143,15 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
             self._thread.start()
         return self
 
-    def stop(self) -> None:
-        """End our fault plan, complete the recording and leave the cluster running. Idempotent."""
+    def stop(self, *, wait: bool = True) -> None:
+        """End our fault plan, complete the recording and leave the cluster running. Idempotent.
+
+        Our commands end first, as in `Connection.close`.
+        """
+        self._close_connection(wait=wait)
         self._stopping.set()
         if self._thread.ident is not None:
             self._thread.join()
-        self.give_up()
         self._collector.close()
         self._watch.stop()
         self._publish(0)  # a violation among the last entries
@@ -158,7 +162,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         return self.start()
 
     def __exit__(self, *error: object) -> None:
-        self.stop()
+        self.stop(wait=is_normal_exit(error))
 
     # --- commands ------------------------------------------------------------------------
 
@@ -176,10 +180,14 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
 
     def give_up(self) -> None:
         """End our unanswered commands with `OutcomeUnknown`; those of other programs stay."""
+        with without_unanswered_log():
+            self._close_connection(wait=False)
+
+    def _close_connection(self, *, wait: bool) -> None:
         connection = self._connection
         self._connection = None
         if connection is not None:
-            connection.close()
+            connection.close(wait=wait)
 
     # --- nodes ---------------------------------------------------------------------------
 

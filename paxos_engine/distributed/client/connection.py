@@ -10,19 +10,15 @@ import threading
 import weakref
 from collections.abc import Callable
 from concurrent.futures import Future
+from functools import partial
 from typing import TYPE_CHECKING
 
 from paxos_engine.caller import check_callback, user_path, warn_caller
 from paxos_engine.roles.messages import Reply
+from paxos_engine.runtime.endings import BLOCK_ENDS, is_normal_exit
 from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.long_results import ResultTooLong
-from paxos_engine.runtime.submissions import (
-    BLOCK_ENDS,
-    FutureCallback,
-    OutcomeCallback,
-    callback_for_store,
-    is_normal_exit,
-)
+from paxos_engine.runtime.submissions import FutureCallback, OutcomeCallback, callback_for_store
 from paxos_engine.runtime.subscription import (
     ENDED,
     ChosenCommand,
@@ -106,8 +102,7 @@ class Connection:
         return self
 
     def __exit__(self, *error: object) -> None:
-        if is_normal_exit(error):
-            self._submitter.ending = BLOCK_ENDS
+        self._submitter.ending.begin(BLOCK_ENDS, wait=is_normal_exit(error))
         self.close()
 
     def submit(self, value: str | bytes) -> Future[Reply]:
@@ -188,29 +183,36 @@ class Connection:
         subscription.wait_for_start(self._timeout)
         return subscription
 
-    def close(self) -> None:
-        """Disconnect, and leave the cluster running; idempotent.
+    def close(self, *, wait: bool = True) -> None:
+        """Refuse new commands, wait for the others, and disconnect; idempotent.
 
-        Unanswered commands end with `OutcomeUnknown`. Subscribers still get the history up to the
-        last command that was answered on this connection.
+        The wait ends after `timeout` seconds without an answer, on Ctrl-C, or at once with
+        `wait=False`. Unanswered commands then end with `OutcomeUnknown`. Subscribers still get the
+        history up to the last command that was answered on this connection.
         """
         if os.getpid() != self._pid:
             self._closed = True
             return
+        submitter = self._submitter
+        submitter.ending.begin("the connection closes", wait=wait)
         with self._lock:
             self._closed = True
             subscriptions = list(self._subscriptions)
-        self._submitter.close()
-        for subscription in subscriptions:
-            subscription.finish_at(self._submitter.last_instance, self._timeout)
         # A callback that waited here could be waiting for itself.
-        if not (
-            self._submitter.is_calling
-            or any(subscription.is_calling for subscription in subscriptions)
-        ):
+        in_callback = submitter.is_calling or any(it.is_calling for it in subscriptions)
+        finish = partial(self._finish_subscriptions, subscriptions, is_last_step=in_callback)
+        if submitter.close(then=finish) and not in_callback:
             for subscription in subscriptions:
                 subscription.join()
-        self._monitor.close()
+            self._monitor.close()
+
+    def _finish_subscriptions(
+        self, subscriptions: list[RemoteSubscription], *, is_last_step: bool
+    ) -> None:
+        for subscription in subscriptions:
+            subscription.finish_at(self._submitter.last_instance, self._timeout)
+        if is_last_step:
+            self._monitor.close()
 
     def _choose_loop(self) -> BackgroundLoop | GreenletLoop:
         from paxos_engine.distributed.client.background_loop import BackgroundLoop, GreenletLoop

@@ -29,6 +29,7 @@ from paxos_engine.trace.value_text import text_of
 from paxos_tui.commands.shared.files import STANDARD_OUTPUT
 from paxos_tui.commands.shared.workloads import Workload, opaque
 from paxos_tui.errorlog import deferred_log
+from paxos_tui.live_cluster import stop_at_once
 from paxos_tui.output import EXIT_BROKEN_PIPE
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
 from paxos_tui.wrapping import fit
@@ -228,7 +229,7 @@ def run_demo(
     reached = _wait_for_convergence(cluster, up, cluster.now + timeout)
     histories = {name: _history(cluster, name, reached[name][0]) for name in up}
     # The checker lags the replies slightly; stopping the cluster lets it finish.
-    cluster.stop()
+    stop_at_once(cluster)
     _exit_if_reader_has_left(cluster)
     return RunReport(
         commands=commands,

@@ -15,6 +15,7 @@ from paxos_engine import ClusterConfig, ConfigError, RecorderError, StorageError
 from paxos_engine.runner import THREADS, Runner
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import refuse_overwriting
+from paxos_tui.live_cluster import stop_at_once
 from paxos_tui.signals import handle_signals
 
 if TYPE_CHECKING:
@@ -79,4 +80,4 @@ def stopping(cluster: Cluster) -> Iterator[None]:
         try:
             yield
         finally:
-            cluster.stop()
+            stop_at_once(cluster)

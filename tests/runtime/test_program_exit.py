@@ -1,0 +1,203 @@
+"""A program's normal exit waits for its commands, on a cluster and on a connection."""
+
+import signal
+import subprocess
+import sys
+import uuid
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig, connect
+from tests.distributed.harness import TIMEOUT, LocalCluster
+
+pytestmark = [pytest.mark.real_time, pytest.mark.slow]
+
+PRELUDE = """
+import atexit, multiprocessing, signal, sys, tempfile, threading, time
+from paxos_engine import Cluster, ClusterConfig, connect
+from paxos_engine.runtime import submissions
+submissions.PATIENCE_SECONDS = {patience}
+
+def open_client():
+    return {client}
+
+def burst(client, count=100):
+    for _ in range(count):
+        client.submit("incr {key}")
+"""
+
+
+class Program:
+    """Runs code that has `open_client()` and `burst(client)`, and reads the counter afterwards."""
+
+    def __init__(self, folder, client, open_reader):
+        self._file = folder / "program.py"
+        self._client = client
+        self._open_reader = open_reader
+        self._key = uuid.uuid4().hex
+
+    def command(self, code, patience=TIMEOUT):
+        prelude = PRELUDE.format(client=self._client, key=self._key, patience=patience)
+        self._file.write_text(prelude + code)
+        return [sys.executable, "-W", "error::RuntimeWarning", self._file]
+
+    def run(self, code, patience=TIMEOUT):
+        command = self.command(code, patience)
+        return subprocess.run(command, capture_output=True, text=True, check=False, timeout=120)
+
+    def count(self):
+        with self._open_reader() as reader:
+            return reader.submit(f"get {self._key}").result(TIMEOUT).result
+
+
+@pytest.fixture(scope="module")
+def processes(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("exit") / "demo"
+    with LocalCluster(directory, leaders=1, acceptors=1, clients=1):
+        yield directory
+
+
+@pytest.fixture
+def on_cluster(tmp_path):
+    data = str(tmp_path / "data")
+    client = f"Cluster(ClusterConfig(1, 1, data_dir={data!r})).start()"
+    return Program(tmp_path, client, lambda: Cluster(ClusterConfig(1, 1, data_dir=data)))
+
+
+@pytest.fixture
+def on_connection(tmp_path, processes):
+    client = f"connect({str(processes)!r}, {TIMEOUT})"
+    return Program(tmp_path, client, lambda: connect(processes, TIMEOUT))
+
+
+@pytest.fixture(params=["on_cluster", "on_connection"])
+def program(request):
+    return request.getfixturevalue(request.param)
+
+
+@pytest.mark.parametrize("code", [0, 3])
+def test_the_exit_waits_and_keeps_its_code(program, code):
+    done = program.run(f"burst(open_client())\nif {code}: sys.exit({code})")
+    assert (done.returncode, done.stderr, program.count()) == (code, "", "100")
+
+
+def test_handlers_from_before_and_after_the_start_may_submit(program):
+    done = program.run("""
+atexit.register(lambda: burst(client, 1))
+atexit.register(lambda: print(client.submit("set lock free").result().result))
+client = open_client()
+atexit.register(burst, client, 10)
+burst(client)
+""")
+    assert (done.stdout, done.stderr, program.count()) == ("ok\n", "", "111")
+
+
+@pytest.mark.parametrize("method", ["fork", "forkserver", "spawn"])
+def test_a_child_of_multiprocessing_waits_also_for_its_threads(program, method):
+    done = program.run(f"""
+def work():
+    client = open_client()
+    burst(client)
+    threading.Timer(0.3, burst, [client]).start()
+
+if __name__ == "__main__":
+    child = multiprocessing.get_context({method!r}).Process(target=work)
+    child.start()
+    child.join()
+    sys.exit(child.exitcode)
+""")
+    assert (done.returncode, done.stderr, program.count()) == (0, "", "200")
+
+
+def test_a_forked_child_waits_on_the_connection_that_it_has_inherited(on_connection):
+    on_connection.run("""
+client = open_client()
+child = multiprocessing.get_context("fork").Process(target=burst, args=[client])
+child.start()
+child.join()
+""")
+    assert on_connection.count() == "100"
+
+
+def test_the_exit_waits_for_a_batch_that_is_being_packed(on_connection):
+    done = on_connection.run("""
+from paxos_engine.distributed.client import submitter
+start = submitter.start_command
+packing = threading.Event()
+submitter.start_command = lambda callback: packing.set() or time.sleep(0.5) or start(callback)
+burst(open_client(), 1)
+packing.wait()
+""")
+    assert (done.stderr, on_connection.count()) == ("", "1")
+
+
+def test_commands_and_subscribers_finish_before_a_temporary_directory_goes(on_cluster):
+    done = on_cluster.run("""
+folder = tempfile.TemporaryDirectory()
+seen = []
+atexit.register(lambda: print(len(seen)))
+client = Cluster(ClusterConfig(1, 1, data_dir=folder.name)).start()
+client.subscribe(lambda command: time.sleep(0.002) or seen.append(command))
+burst(client)
+""")
+    assert (done.stdout, done.stderr) == ("100\n", "")
+
+
+def test_a_subscriber_that_waits_for_an_answer_in_vain_does_not_hang_the_exit(on_cluster):
+    done = on_cluster.run("""
+from paxos_engine.runtime import subscription
+subscription.PATIENCE_SECONDS = 0.1
+client = open_client()
+client.submit("a").result()
+client.crash("A1")
+waits = threading.Event()
+client.subscribe(lambda command: (future := client.submit("b"), waits.set(), future.exception()))
+waits.wait()
+""")
+    (line,) = done.stderr.splitlines()
+    assert line.startswith("the program exits with 1 unanswered command (")
+
+
+CUT_OFF = """
+client = Cluster(ClusterConfig(1, 1)){start}
+client.faults.partition([{{"C1"}}])
+burst(client)
+"""
+
+
+@pytest.mark.parametrize("start", [".start()", ""])
+def test_an_exit_that_gives_up_logs_one_line_and_keeps_its_code(on_cluster, start):
+    done = on_cluster.run(CUT_OFF.format(start=start), patience=0.2)
+    (line,) = done.stderr.splitlines()
+    assert line.startswith("the program exits with 100 unanswered commands")
+    assert done.returncode == 0
+
+
+@pytest.mark.parametrize(
+    "last_lines", ["raise ValueError", "atexit.register(client.stop)\nraise KeyboardInterrupt"]
+)
+def test_an_uncaught_exception_skips_the_wait(on_cluster, last_lines):
+    done = on_cluster.run(CUT_OFF.format(start=".start()") + last_lines, patience=1e6)
+    assert done.stderr.count("with 100 unanswered commands") == 1
+
+
+@pytest.mark.parametrize("last_line", ["", "client.stop()"], ids=["exit", "stop"])
+def test_ctrl_c_ends_the_wait(on_cluster, last_line):
+    announce = """
+signal.signal(signal.SIGINT, signal.default_int_handler)
+def announce():
+    while not client._parts.submissions.ending.reason:
+        time.sleep(0.01)
+    time.sleep(0.1)
+    print("waiting", flush=True)
+threading.Thread(target=announce, daemon=True).start()
+"""
+    command = on_cluster.command(CUT_OFF.format(start=".start()") + announce + last_line, 1e6)
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+        try:
+            process.stdout.readline()
+            process.send_signal(signal.SIGINT)
+            _, errors = process.communicate(timeout=TIMEOUT)
+        finally:
+            process.kill()
+    assert errors.count(b"with 100 unanswered commands") == 1
