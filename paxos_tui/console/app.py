@@ -71,7 +71,7 @@ from paxos_tui.console.widgets.paint import PaintingApp
 from paxos_tui.console.widgets.quoting import AsciiFilter
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.errorlog import deferred_log
-from paxos_tui.live_cluster import LiveCluster
+from paxos_tui.live_cluster import LiveCluster, stop_at_once
 from paxos_tui.picture.heartbeats import heartbeat_step
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.text import visible
@@ -233,8 +233,10 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
 
     def stop_cluster(self) -> None:
         """Stop the cluster: threads joined, sockets closed, recording complete."""
+        if self.handlers.submit is not None:
+            self.handlers.submit.log_unanswered()
         if self.cluster is not None:
-            self.cluster.stop()
+            stop_at_once(self.cluster)
 
     def run_on_terminal(self, *, mouse: bool = True) -> int:
         """Run until the user quits, a signal arrives or the terminal closes.

@@ -34,6 +34,7 @@ from paxos_tui.timeline.scenario import ScenarioTimeline
 
 if TYPE_CHECKING:
     from paxos_engine.scenarios import Scenario
+    from paxos_tui.console.handlers.submit import SubmitHandler
 
 EXPORT_WIDTH: Final = 160
 """Minimum width of exported rows, so that a small screen does not truncate their labels."""
@@ -43,11 +44,16 @@ class DisplayHandler(Handler):
     """Handles the display actions ("look.*"): filter, zoom, export, theme and help."""
 
     def __init__(
-        self, ui: Ui, theme_names: Sequence[str], settings: Settings | None = None
+        self,
+        ui: Ui,
+        theme_names: Sequence[str],
+        settings: Settings | None = None,
+        submit: SubmitHandler | None = None,
     ) -> None:
         super().__init__(ui)
         self._theme_names = theme_names
         self._settings = settings
+        self._submit = submit
 
     def messages(self) -> None:
         """Expand the row at the cursor into its messages, or collapse it."""
@@ -301,10 +307,20 @@ class DisplayHandler(Handler):
             self.dialogs.open(OneCommandPalette(id="--command-palette"))
 
     def quit(self) -> None:
-        """Quit the console, after a confirmation if that loses many moves of a lab."""
-        if warning := self.viewer.loss_warning():
-            question = f"{warning} Quit anyway? A second q does so."
-            self.dialogs.confirm(lambda: question, self.main.app.exit, QuitScreen)
+        """Quit the console, after a confirmation if that loses commands or many moves of a lab."""
+        moves = self.viewer.loss_warning()
+
+        def warning() -> str:
+            commands = self._submit.loss_warning() if self._submit else ""
+            return f"{commands} {moves}".strip()
+
+        def question() -> str:
+            if text := warning():
+                return f"{text} Quit anyway? A second q does so."
+            return "No command is waiting any more. Quit? A second q does so."
+
+        if warning():
+            self.dialogs.confirm(question, self.main.app.exit, QuitScreen)
         else:
             self.main.app.exit()
 

@@ -69,7 +69,7 @@ class Handlers:
         """The handler of the "look" actions."""
         from paxos_tui.console.handlers.display import DisplayHandler
 
-        return DisplayHandler(self._ui, self._theme_names, self._settings)
+        return DisplayHandler(self._ui, self._theme_names, self._settings, self.submit)
 
     @cached_property
     def explain(self) -> ExplainHandler:

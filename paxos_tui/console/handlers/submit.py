@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import re
 from collections import deque
 from collections.abc import Callable
@@ -54,6 +55,8 @@ EXAMPLE_COMMAND = "set x 1"
 
 RATE_PROMPT = "Values per second"
 """The prompt for the workload rate."""
+
+_log = logging.getLogger("paxos_engine")  # the console prints the errors in this log after its exit
 
 
 class SubmitHandler(ClusterHandler):
@@ -182,6 +185,25 @@ class SubmitHandler(ClusterHandler):
                 if self._has_store and not is_store_command(value):
                     answer += " Only ordered: it is not a store command."
                 self.dialogs.show_status(answer, background=True)
+
+    def loss_warning(self) -> str:
+        """Return a sentence if typed or pasted commands have no answer yet."""
+        count = self._count_unanswered()
+        if count == 1:
+            return "1 command has no answer yet, and may be lost."
+        return f"{count:,} commands have no answer yet, and may be lost." if count else ""
+
+    def log_unanswered(self) -> None:
+        """At the exit, log the number of typed and pasted commands without an answer, once."""
+        if count := self._count_unanswered():
+            noun = "command" if count == 1 else "commands"
+            _log.error("the console quits with %d unanswered %s", count, noun)
+        for commands in (self._typed, self._pasted, self._pending):
+            commands.clear()
+
+    def _count_unanswered(self) -> int:
+        sent = sum(not future.done() for _, future in self._pending)
+        return len(self._typed) + len(self._pasted) + sent
 
     def one(self) -> None:
         """Ask for a value and submit it."""
