@@ -214,7 +214,8 @@ class _Session:
         self._applied += 1
 
     def print_keys(self, prefix: str) -> None:
-        keys = list_keys(prefix, lambda command: self._answer(command).result)
+        with one_line_errors(ValueError):
+            keys = list_keys(prefix, lambda command: self._answer(command).result)
         self._applied += 1
         if self._as_json and self._line:
             self._print_json(outcome="chosen", keys=keys)
@@ -312,6 +313,10 @@ def _print_text(text: str) -> None:
     """Print `text`: escaped on a terminal, and otherwise unchanged."""
     if sys.stdout.isatty():
         text = "\n".join(map(_escaped, text.split("\n")))
+    with contextlib.suppress(UnicodeEncodeError):
+        if re.search("[\udc80-\udcff]", text):  # bytes of an argument that were no text
+            click.echo(os.fsencode(text))
+            return
     click.echo(text, color=True)  # without `color`, click would alter the data
 
 

@@ -143,6 +143,11 @@ def test_separate_words_are_stored_exactly(directory: Path, text: str) -> None:
     assert (result.exit_code, json.loads(result.stdout)["result"]) == (0, text)
 
 
+def test_an_argument_that_is_no_utf_8_comes_back_as_the_same_bytes(directory: Path) -> None:
+    run("submit", directory, "set", "latin", os.fsdecode(b"caf\xe9"))
+    assert run("submit", directory, "get", "latin").stdout_bytes == b"caf\xe9\n"
+
+
 def test_a_value_comes_unchanged_from_a_file_or_standard_input(directory: Path, tmp_path) -> None:
     text = '\ufeff  "é"\r\ndel f\0\n'
     (tmp_path / "value").write_bytes(text.encode())
@@ -186,6 +191,14 @@ def test_keys_are_listed(directory: Path) -> None:
     assert run("submit", directory, "keys", "nothing").output == ""
     lines = run("submit", directory, "-", "--json", stdin=b"KEYS 'app/b'")
     assert json.loads(lines.stdout) == {"line": 1, "outcome": "chosen", "keys": ["app/b"]}
+
+
+def test_a_key_that_is_too_long_to_be_listed_is_reported_in_one_line(directory: Path) -> None:
+    key = "k" * 59_994
+    run("submit", directory, "set", key, "v")
+    result = run("submit", directory, "-", stdin=b"keys")
+    run("submit", directory, "del", key)
+    assert "too long to be listed" in result.exception.message
 
 
 @pytest.mark.parametrize("holder", ["a", "(none)", pytest.param("x" * 59_990, id="long")])
