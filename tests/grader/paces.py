@@ -125,6 +125,59 @@ LOG_PACES = {
     "resends twice": RESENDS,
 }
 
+PREPARES_FOR_EACH_COMMAND = """\
+class Leader:
+    def __init__(self, node, saved):
+        self.node = node
+        self.majority = len(node.acceptors) // 2 + 1
+        self.round = saved or 0
+        self.queue, self.log = [], []
+        self.number = self.proposal = None
+
+    def on_request(self, command):
+        if command not in self.log:
+            self.queue = [command]
+            self.begin()
+
+    def on_timeout(self):
+        pass
+
+    def begin(self):
+        self.number = self.proposal = None
+        if not self.queue:
+            return
+        self.round += 1
+        self.node.save(self.round)
+        self.number = (self.round, self.node.rank)
+        self.reports, self.voters = {}, set()
+        self.node.prepare(self.number)
+
+    def on_promise(self, acceptor, number, votes):
+        if number != self.number or self.proposal:
+            return
+        slot = len(self.log) + 1
+        self.reports[acceptor] = votes.get(slot)
+        if len(self.reports) >= self.majority:
+            found = [vote for vote in self.reports.values() if vote]
+            self.proposal = max(found)[1] if found else self.queue[0]
+            self.node.accept(number, slot, self.proposal)
+
+    def on_nack(self, acceptor, number, promised):
+        self.round = max(self.round, promised[0])
+
+    def on_accepted(self, acceptor, number, slot):
+        if number != self.number or not self.proposal or slot != len(self.log) + 1:
+            return
+        self.voters.add(acceptor)
+        if len(self.voters) >= self.majority:
+            if self.proposal not in self.log:
+                self.node.apply(self.proposal)
+            self.log.append(self.proposal)
+            self.queue = [command for command in self.queue if command != self.proposal]
+            self.begin()
+"""
+"""A correct leader that runs both phases for each command, and ignores timeouts."""
+
 _LOG_CHOICE = "max(reported, key=lambda vote: vote[0], default=(None, None))"
 LOG_MISTAKES = {
     **{

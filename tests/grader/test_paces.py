@@ -33,6 +33,7 @@ from paxos_tui.grade_report.report import GradeReport
 from tests.grader.paces import (
     LOG_MISTAKES,
     LOG_PACES,
+    PREPARES_FOR_EACH_COMMAND,
     TIMEOUT,
     VALUE_MISTAKES,
     VALUE_PACES,
@@ -123,6 +124,13 @@ def test_a_correct_file_keeps_every_rule_at_each_pace(load, is_log, pace):
 @pytest.mark.parametrize("pace", FOR_A_REQUEST)
 def test_the_acceptor_gets_the_numbers_of_a_leader_that_needs_a_request(load, pace):
     with load(paced(pace, "a raised promise is not saved", is_log=True)) as program:
+        result = grade(program, stages=stages_with("an acceptor: 4", is_log=True))
+    assert result.verdict == "unsafe"
+
+
+def test_a_rival_gets_to_its_number_although_its_last_attempt_is_over(load):
+    source = paced("at once", "a raised promise is not saved", is_log=True)
+    with load(source.partition("class Leader")[0] + PREPARES_FOR_EACH_COMMAND) as program:
         result = grade(program, stages=stages_with("an acceptor: 4", is_log=True))
     assert result.verdict == "unsafe"
 
