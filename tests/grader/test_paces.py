@@ -81,10 +81,6 @@ def load(tmp_path, monkeypatch):
     return loaded
 
 
-MISSED = (False, "waits for three timeouts", "a late nack lowers the round")
-"""No search of the proposer reaches a second value for a number, so there is no doubt."""
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("is_log", "pace", "mistake"),
@@ -92,7 +88,6 @@ MISSED = (False, "waits for three timeouts", "a late nack lowers the round")
         (is_log, pace, mistake)
         for is_log, pace in PACES
         for mistake in (LOG_MISTAKES if is_log else VALUE_MISTAKES)
-        if (is_log, pace, mistake) != MISSED
     ],
 )
 def test_each_mistake_is_found_at_each_pace(load, is_log, pace, mistake):
