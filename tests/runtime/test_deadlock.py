@@ -110,6 +110,8 @@ def test_a_handler_may_submit_at_every_line_of_submit():
         future.result(WAIT_TIMEOUT)
 
         def submit_twice(place):
+            [loop] = cluster._parts.loops
+            until(lambda: not loop._woken)  # or `submit` would skip the lines that wake it
             submitted = []
             with interrupted_at(place, lambda: submitted.append(cluster.submit("incr n"))):
                 submitted.append(cluster.submit("incr n"))
