@@ -122,7 +122,7 @@ def portable_branch(origin: Origin, branch: SavedBranch, name: str) -> tuple[str
     needed = ""
     if origin.past is not None:
         raise LabError("this lab continues a recording, so it cannot be exported as one file")
-    if not _is_built_in(start.source):
+    if not is_built_in(start.source):
         if (opening := _opening(start)) is None:
             needed = Path(start.source).name
             start = replace(start, source=needed)
@@ -150,7 +150,7 @@ def moves_of(scenario: Scenario, text: str, count: int) -> list[str] | None:
     """Return the first `count` steps as moves; None unless they are such, from a built-in start."""
     steps = scenario.steps[:count]
     start = scenario.start
-    if any(step.when is not None for step in steps) or start.hold or not _is_built_in(start.source):
+    if any(step.when is not None for step in steps) or start.hold or not is_built_in(start.source):
         return None
     tables = parse_toml(text, scenario.file).get("step", [])
     played = zip(steps, tables, strict=False)
@@ -158,7 +158,8 @@ def moves_of(scenario: Scenario, text: str, count: int) -> list[str] | None:
     return [move if isinstance(move, str) else "\n".join(move) for move in moves]
 
 
-def _is_built_in(source: str) -> bool:
+def is_built_in(source: str) -> bool:
+    """Return whether a start names an opening or a scenario of this package, and no file."""
     return source in BUILT_IN_STARTS or shipped_scenario(source) is not None
 
 
@@ -191,7 +192,7 @@ def _write(
 
 def _relative_start(start: Setup, path: Path) -> Setup:
     """Return `start` with the path of its scenario as seen from the new file."""
-    if _is_built_in(start.source):
+    if is_built_in(start.source):
         return start
     source = Path(start.source)
     if not source.is_file():
@@ -207,7 +208,7 @@ def _files_continued(origin: Origin) -> Iterator[Path | PinnedFile]:
 
 def files_needed(origin: Origin) -> list[Path]:
     """Return the earlier files that a saved branch starts from, and that saving does not write."""
-    if origin.scenario is None or _is_built_in(origin.start.source):
+    if origin.scenario is None or is_built_in(origin.start.source):
         return []
     # The start's path is absolute, and the working directory may have changed.
     return list(scenario_files(replace(origin.scenario, file=origin.start.source)))
@@ -229,7 +230,7 @@ def suggested_name(origin: Origin, stem: str) -> str:
 
 def _refuse_changed_source(origin: Origin, start: Setup, progress: Progress | None) -> None:
     """Raise LabError unless the files behind `start` still play the run that the lab continues."""
-    if origin.scenario is None or _is_built_in(start.source):
+    if origin.scenario is None or is_built_in(start.source):
         return
     problem = f"the file {Path(start.source).name} no longer plays the run that this lab continues"
     branch = replace(origin.scenario, file=start.source, start=start)  # needs no working directory

@@ -87,6 +87,15 @@ class LabTimeline(Timeline):
         self.sync(progress)
         self.remark = lab.note
 
+    @property
+    def is_private(self) -> bool:
+        """Whether the lab continues a cluster or a file."""
+        from paxos_engine.lab.lab import origin_of  # noqa: PLC0415 - the console starts without it
+        from paxos_engine.lab.save import is_built_in  # noqa: PLC0415
+
+        origin = origin_of(self.lab)
+        return origin.past is not None or not is_built_in(origin.start.source)
+
     def sync(self, progress: Progress | None = None) -> None:
         """Catch up with the lab, and move the cursor to its present."""
         lab = self.lab

@@ -40,6 +40,13 @@ class ScenarioTimeline(Timeline):
         )
 
     @property
+    def is_private(self) -> bool:
+        """Whether the scenario continues a file."""
+        from paxos_engine.lab.save import is_built_in  # noqa: PLC0415 - loads the lab
+
+        return not is_built_in(self.narrated.scenario.start.source)
+
+    @property
     def revealed_seq(self) -> int:
         """The furthest event that the cursor has reached. Later rows would give the answer away."""
         return max(self._progress.furthest_seq, self.seq)

@@ -97,6 +97,11 @@ class Timeline:
         return not (self.is_live or self.takes_moves)
 
     @property
+    def is_private(self) -> bool:
+        """Whether the run may have a real cluster's values, so that its exports are private."""
+        return True
+
+    @property
     def reaches_no_quorum(self) -> bool:
         """Whether a quorum would need acceptors that do not answer this console."""
         return False

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.ladder.rows import Row
+from paxos_engine.private_files import open_private
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.screens.closing import OneCommandPalette
 from paxos_tui.console.screens.lists import ListsScreen
@@ -247,8 +248,8 @@ class DisplayHandler(Handler):
 
         try:
             stem = _unused_stem(name).absolute()
-            stem.with_suffix(".txt").write_text(text, encoding="utf-8")
-            stem.with_suffix(".mmd").write_text(drawn, encoding="utf-8")
+            self._write(stem.with_suffix(".txt"), text)
+            self._write(stem.with_suffix(".mmd"), drawn)
         except OSError as error:
             self.dialogs.warn(f"The rows cannot be saved: {_why_unsaved(error)}.")
             return
@@ -259,13 +260,18 @@ class DisplayHandler(Handler):
         else:
             self.dialogs.show_status(saved)
 
+    def _write(self, path: Path, text: str) -> None:
+        opener = open_private if self.timeline.is_private else None
+        with open(path, "w", encoding="utf-8", opener=opener) as file:
+            file.write(text)
+
     def screenshot(self) -> None:
         """Save the screen as an SVG file, by default in the working directory."""
         from paxos_tui.console.screenshot import screenshot
 
         path = _folder() / f"paxos-tui_{datetime.now():%Y-%m-%dT%H_%M_%S_%f}.svg"
         try:
-            path.absolute().write_text(screenshot(self.main.app), encoding="utf-8")
+            self._write(path.absolute(), screenshot(self.main.app))
         except OSError as error:
             self.dialogs.warn(f"The screenshot cannot be saved: {_why_unsaved(error)}.")
             return

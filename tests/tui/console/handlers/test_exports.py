@@ -16,9 +16,11 @@ from paxos_tui.picture import mermaid
 from paxos_tui.picture.plain import rows_of
 from paxos_tui.picture.selection import Span, parse_span, select_events, select_instances
 from tests.bundled_scenarios import played
+from tests.file_modes import mode_of, usual_umask
 from tests.recorded_traces import TRACES
 from tests.tui.command import call
 from tests.tui.driving import open_trace
+from tests.tui.lab_driving import open_lab
 
 GAP = str(TRACES / "gap.jsonl")
 
@@ -74,6 +76,20 @@ def test_a_bad_selection_is_refused(options: str, reason: str) -> None:
     done = call("replay", GAP, *options.split())
     assert (done.returncode, done.stdout) == (2, "")
     assert reason in done.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("open_console", "mode"), [(lambda: open_trace("gap"), 0o600), (open_lab, 0o644)]
+)
+async def test_only_the_exports_of_a_real_run_are_private(open_console, mode, tmp_path) -> None:
+    with usual_umask():
+        async with open_console() as console:
+            await console.press("end", "y")
+            await console.wait_for_status("Saved ")
+            console.app.handlers.display.screenshot()
+    modes = {path.suffix: mode_of(path) for path in tmp_path.glob("paxos-tui*.*")}
+    assert modes == {".txt": mode, ".mmd": mode, ".svg": mode}
 
 
 @pytest.fixture
