@@ -11,7 +11,6 @@ from typing import Final, NamedTuple
 from paxos_engine.distributed.advice import Advice, Nodes, Obstacle, Rescue, SavedMemory
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.runtime.machine_check import END_DOUBT
 from paxos_engine.storage.saved_memory import renaming_command, renaming_text
 
 _RECOVER: Final = ("recover {} with the key r in", "attach")
@@ -152,43 +151,28 @@ def undo_steps(spec: ClusterSpec, leader: NodeStatus, witnesses: Nodes) -> list[
     if not witnesses:
         # Nothing that runs has the earlier results, so the way back looks like a change too.
         return [Step(text, f"{command} --force").after("unless this restart was the way back,")]
-    stored = (
-        f"if {leader.name} still differs, it has stored the new results in a snapshot: move its"
-        f" data/{leader.name} away, and follow"
-    )
     return [
         Step(f"keep {_names(witnesses)} running: a takeover by {leader.name} changes the answers"),
         Step(text, command),
-        Step(stored, f"paxos-tui status {_directory(spec)}"),
+        _discard_results(spec, leader, f"if {leader.name} still differs"),
     ]
 
 
-def restore_doubt_line(spec: ClusterSpec, leader: NodeStatus, nodes: Nodes) -> str:
-    """Return a leader's `restore_doubt` and its steps, in one line."""
-    steps = one_line(restore_steps(spec, leader, nodes))
-    return f"in {leader.name}, {leader.restore_doubt}: {steps}"
+def mend_steps(spec: ClusterSpec, leader: NodeStatus, *, had_differed: bool) -> list[Step]:
+    """Return the way back for a leader that has refused to start from a wrong state.
+
+    If it `had_differed` from its peers, the results that it insists on may be the wrong ones.
+    """
+    text = f"{_on_host(spec, leader)}correct the state machine or put the earlier one back, and run"
+    steps = [Step(text, restart_command(spec, [leader]))]
+    if had_differed:
+        steps.append(_discard_results(spec, leader, f"if {leader.name} has the right code now"))
+    return steps
 
 
-def restore_steps(spec: ClusterSpec, leader: NodeStatus, nodes: Nodes) -> list[Step]:
-    """Return what helps a leader with a `restore_doubt`, and the way on if nothing was lost."""
-    name = leader.name
-    others = [node for node in nodes if node.name in spec.leaders and not node.restore_doubt]
-    steps = []
-    if running := [node for node in others if node.takes_part]:
-        steps.append(Step(f"keep {_names(running)} running"))
-    correct = f"{_on_host(spec, leader)}correct restore()"
-    stored = f"{name} has replaced that snapshot since: {correct}"
-    if not leader.has_new_snapshot:
-        force = "" if running else " --force"
-        steps.append(Step(f"{correct}, and run", restart_command(spec, [leader]) + force))
-    elif others:
-        discard = f"move its data/{name} away, end its process (kill {leader.pid})"
-        replace = f"paxos-tui replace {_directory(spec)} {name}"
-        steps.append(Step(f"{stored}, {discard}, and run", replace))
-    else:
-        steps.append(Step(f"{stored}, and recover another leader first, or else a backup"))
-    go_on = f"if nothing was lost, {_on_host(spec, leader)}{END_DOUBT}, and run"
-    return [*steps, Step(go_on, f"{restart_command(spec, [leader])} --force")]
+def _discard_results(spec: ClusterSpec, leader: NodeStatus, condition: str) -> Step:
+    text = f"{condition}, it has stored wrong results: move its data/{leader.name} away, and follow"
+    return Step(text, f"paxos-tui status {_directory(spec)}")
 
 
 def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:

@@ -25,6 +25,7 @@ from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disks import Disks
 from paxos_engine.runtime.failures import Failures, OutcomeUnknown
 from paxos_engine.runtime.journal_writer import JournalWriter, make_journal_writer
+from paxos_engine.runtime.leader_checks import LeaderChecks
 from paxos_engine.runtime.leader_logs import LeaderLogs
 from paxos_engine.runtime.lifecycle import Lifecycle
 from paxos_engine.runtime.loop import loops_for
@@ -73,6 +74,7 @@ class Assembly:
             self.ports = network.ports
             self.disks = Disks(config, protocol)
             undo.callback(self.disks.close)
+            self._leader_checks = LeaderChecks(config, self.disks, self.failures.fail_cluster)
             machine = self._make_first_machine()  # it may call chdir
             self._protocol = replace(machine.install(protocol), run=run, room=network.capacity)
             # Last, so that an existing recording is overwritten only if the cluster can start.
@@ -160,9 +162,11 @@ class Assembly:
         if self._journal_writer is not None:
             self._journal_writer.start(self._runner)
         try:
+            self._leader_checks.before_replay()
             for running in self.running.values():
                 running.begin()
-            self.disks.guard_restored(self.histories.log(name) for name in self.leaders)
+            for name in self.leaders:
+                self._leader_checks.note(self.running[name])
             self.disks.record_machine()
             self.histories.on_restored()
             self.new_disks.begin()
@@ -217,6 +221,7 @@ class Assembly:
 
     def _close_disks(self) -> None:
         self._attempt(self.new_disks.close)
+        self._attempt(self._leader_checks.store)
         self.disks.close()
 
     def _end_submissions(self) -> None:
@@ -226,7 +231,7 @@ class Assembly:
         self.submissions.close(make_error)
 
     def _fail_waiters(self) -> None:
-        """End all commands and subscriptions, because too few nodes are left to answer."""
+        """End all commands and subscriptions, because the cluster has failed."""
         assert self.failures.fatal is not None
         self.histories.fail(self.failures.fatal)
         self.new_disks.close()
@@ -243,6 +248,7 @@ class Assembly:
     def _after_leader_turn(self, name: str) -> None:
         self.new_disks.after_turn(name)
         self.histories.notify(name)
+        self._leader_checks.note(self.running[name])
         leader = self.histories.leader(name)
         self.failures.check_leader(leader)
         if self.failures.may_await_leaders(leader):
@@ -331,7 +337,13 @@ class Assembly:
     def _factory(self, name: str) -> Callable[[], Role]:
         """Return the factory for a node's role, called at the start and after each crash."""
         incarnations = itertools.count(1)
-        return lambda: self._protocol.make(name, next(incarnations), self.write_offs.names)
+
+        def make_role() -> Role:
+            role = self._protocol.make(name, next(incarnations), self.write_offs.names)
+            self._leader_checks.prepare(role)
+            return role
+
+        return make_role
 
     def _faults_changed(self, plan: dict[str, Any], reason: str) -> None:
         self.trace.publish("network", FaultsChanged(plan, reason))

@@ -31,6 +31,7 @@ _SWITCHES: Final = (
     "allow_empty_disk",
     "accept_damaged_tail",
     "in_order",
+    "accept_new_results",
 )
 
 if TYPE_CHECKING:
@@ -103,8 +104,8 @@ class ClusterConfig:
         retain: how many instances a leader keeps at most while a majority of leaders lacks a
             snapshot of them; beyond that, new commands wait.
         written_off: leaders whose disks are gone for good; nothing waits for their snapshots.
-        machine: makes the state machine that the history is applied to. A `data_dir` that has had
-            a machine of your own does not open without one.
+        machine: makes the state machine that the history is applied to. A `data_dir` opens only
+            under the class that it has recorded, or a subclass.
         past_bytes: how many bytes of temporary disk space the record of the past may take (see
             `Cluster.past`); with 0 there is no such record.
         phase1: how many acceptors must promise before a leader takes over; 0 for a majority.
@@ -112,6 +113,8 @@ class ClusterConfig:
             both sizes must exceed `acceptors`. A `data_dir` keeps the sizes it was created with.
         in_order: commands take effect in the order of submission. With False they are independent,
             so that a lost request delays no later one.
+        accept_new_results: for one start, go on although `machine` gives old commands other
+            results, or `restore` has no effect. All leaders start from the last primary's snapshot.
 
     Raises:
         ConfigError: a value is out of range, or of the wrong type.
@@ -147,6 +150,7 @@ class ClusterConfig:
     phase1: int = 0
     phase2: int = 0
     in_order: bool = True
+    accept_new_results: bool = False
 
     def __post_init__(self) -> None:
         _check_range("leaders", self.leaders, 1, MAX_NODES)

@@ -3,25 +3,19 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING
 
 from paxos_engine.roles.assembly.config import ProtocolConfig
-from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disk_call import DiskCall, read_log_file
-from paxos_engine.runtime.machine_check import (
-    END_DOUBT,
-    MachineFactory,
-    known_lineage,
-    restore_doubt,
-)
+from paxos_engine.runtime.machine_check import MachineFactory, known_lineage
 from paxos_engine.runtime.option_names import for_caller
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.disk import Disk, StorageError
 from paxos_engine.storage.memory import MemoryDisk
+from paxos_engine.storage.result_hash import ResultHashFile
 
 if TYPE_CHECKING:
     from paxos_engine.storage.datadir import DataDir
@@ -80,22 +74,10 @@ class Disks:
         if self._data is not None:
             self._data.admit_machine(machine.lineage)
 
-    def guard_restored(self, logs: Iterable[ReplicatedLog]) -> None:
-        """Copy the data directory and warn, if a leader seems to have lost its stored state.
-
-        Raises:
-            StorageError: the copy cannot be made.
-        """
-        log = next((log for log in logs if log.shrinkage), None)
-        if self._data is None or log is None:
-            return
-        doubt = restore_doubt(log)
-        try:
-            copy = self._data.keep_copy(f"before-restore-{log.restored_at}")
-        except OSError as error:
-            raise StorageError(f"{doubt}, and no copy can be kept: {error}") from error
-        kept = f"{copy} is a copy of the data directory, for a corrected class"
-        _log.warning("%s. %s. If nothing was lost, %s", doubt, kept, END_DOUBT)
+    def result_file(self, leader: str) -> ResultHashFile | None:
+        """Return where a leader keeps the hash of its results; None without a data directory."""
+        data = self._data
+        return None if data is None else ResultHashFile(data.path / leader, data.cluster)
 
     def record_machine(self) -> None:
         """Record the machine in the data directory. Raises StorageError if its disk hangs."""

@@ -41,12 +41,12 @@ class OutcomeUnknown(Exception):
 
 
 class ClusterFailed(OutcomeUnknown):
-    """Too many nodes are lost for the cluster to answer again. `__cause__` is what broke one.
+    """The leaders of a `Cluster` got different results, or too many nodes are lost.
 
-    That means every leader, too many acceptors for phase 2, or too many for phase 1 once no primary
-    can go on without one. A node is lost if it is broken, wiped (unless `allow_empty_disk` is set)
-    or joining. So is a leader that needs compacted history which no peer is left to send. Nodes
-    that you fail, pause or crash are not lost: commands keep waiting for them.
+    Too many means every leader, too many acceptors for phase 2, or too many for phase 1 once no
+    primary can go on without one. A node is lost if it is broken (see `__cause__`), wiped (unless
+    `allow_empty_disk` is set) or joining. So is a leader that needs compacted history which no peer
+    is left to send. Nodes that you fail, pause or crash are not lost: commands wait for them.
 
     All unanswered and later commands end with this error, and subscriptions raise it after their
     last command. For a command that was never sent, it is a `NotSent` too.
@@ -61,7 +61,7 @@ class NotSent(OutcomeUnknown):
 
 
 class NotSentToFailedCluster(NotSent, ClusterFailed):
-    """The command was not sent, because too many nodes are lost."""
+    """The command was not sent, because the cluster has failed."""
 
 
 def not_sent(error: OutcomeUnknown) -> NotSent:
@@ -166,6 +166,10 @@ class Failures:
             f"no leader has the history up to #{last}, and the acceptors have compacted it: no"
             " command can be answered any more"
         )
+        self.fail_cluster(message)
+
+    def fail_cluster(self, message: str) -> None:
+        """End all commands with a `ClusterFailed` that says `message`, unless it has failed."""
         with self._lock:
             if self.fatal is not None:
                 return

@@ -8,16 +8,13 @@ from dataclasses import replace
 from typing import Final
 
 from paxos_engine.roles.assembly.config import ProtocolConfig
-from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
+from paxos_engine.runtime.checked_log import CheckedLog
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE
 
 _ARGUMENTS: Final = {"apply": ("value",), "snapshot": (), "restore": ("snapshot",)}
 """The methods of a machine, and the arguments with which they are called."""
-
-END_DOUBT: Final = "set self.restored to False in __init__() and to True in restore()"
-"""What ends a false `restore_doubt`. A restart does not, if the snapshot shrinks every time."""
 
 
 class MachineFactory:
@@ -48,10 +45,10 @@ class MachineFactory:
             )
 
     def install(self, protocol: ProtocolConfig) -> ProtocolConfig:
-        """Return `protocol` with this factory in place of a user's own."""
+        """Return `protocol` with this factory in place of a user's own, and a checked log."""
         if self._make is KeyValueStore:  # the journal knows the built-in rules by their classes
             return protocol
-        return replace(protocol, rules=replace(protocol.rules, machine=self))
+        return replace(protocol, rules=replace(protocol.rules, machine=self, log=CheckedLog))
 
     def __call__(self) -> StateMachine:
         """Return a machine that nobody uses yet."""
@@ -74,18 +71,6 @@ def known_lineage(make: Callable[[], object]) -> tuple[str, ...]:
         return ()
     may_make_another: bool = make.__new__ is not object.__new__  # type: ignore[comparison-overlap]
     return () if may_make_another else lineage_of(make)
-
-
-def restore_doubt(log: ReplicatedLog) -> str:
-    """Return a warning if `log` seems to have lost the state of its stored snapshot, or ""."""
-    if log.shrinkage is None:
-        return ""
-    return (
-        f"{type(log.machine).__name__}.restore() had no effect on any existing attribute, and"
-        f" the snapshot of instance {log.restored_at} has shrunk from {log.shrinkage.stored:,} to"
-        f" {log.shrinkage.restored:,} bytes. Unless the state was empty there, or is kept"
-        " elsewhere, the machine has lost it"
-    )
 
 
 def _call_problem(machine: StateMachine, name: str) -> str:

@@ -13,7 +13,7 @@ from paxos_engine.private_files import FOLDER_MODE
 from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import majority
-from paxos_engine.storage import machine_record
+from paxos_engine.storage import machine_record, result_hash
 from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.device import (
@@ -22,7 +22,6 @@ from paxos_engine.storage.device import (
     lock_directory,
     make_directory,
     unlock_directory,
-    write_atomically,
 )
 from paxos_engine.storage.disk import (
     EMPTY_NOTE,
@@ -65,13 +64,15 @@ from paxos_engine.storage.wal_format import read_log
 from paxos_engine.system_files import without_system_files
 
 _OWN_NAMES = ("lock", NAME, TEMP_NAME, REACHED, machine_record.NAME, machine_record.TEMP_NAME)
+_NODE_NAMES = ("lock", result_hash.NAME)
 
 
 def data_files(path: Path, nodes: Iterable[str]) -> list[Path]:
     """Return the files of a cluster in the data directory `path`, also those that a start makes."""
     files = [path / name for name in (*_OWN_NAMES, RETIRED_NAME)]
     for directory in (path / node for node in nodes):
-        files += [directory / "lock", *log_files(directory), next_log_file(directory)]
+        files += [directory / name for name in _NODE_NAMES]
+        files += [*log_files(directory), next_log_file(directory)]
     return files
 
 
@@ -198,26 +199,6 @@ class DataDir:
         if not self._recorded_machine and (self._is_new or not self._runs_store):
             self._write_machine()
 
-    def keep_copy(self, name: str) -> Path:
-        """Return a durable copy of the directory in its folder `name`, made now or earlier.
-
-        Call it while no node runs. Raises OSError.
-        """
-        usable = [node for node in self._nodes if node not in self.broken]
-        files = [file for node in usable for file in log_files(self.path / node)]
-        files += filter(Path.exists, (self.path / NAME, self.path / machine_record.NAME))
-        copy = self.path / name
-        if copy.exists():
-            return copy
-        unfinished = self.path / f"{name}.new"
-        for file in files:
-            target = unfinished / file.relative_to(self.path)
-            make_directory(target.parent, self._device)
-            write_atomically(target, file.read_bytes(), self._device)
-        self._device.rename(unfinished, copy)
-        self._device.sync_directory(self.path)
-        return copy
-
     def reserve_number(self, node: str, at_least: int = FIRST_DISK) -> int:
         """Return a new disk number for `node`, once it is durable. Its present log is then void.
 
@@ -313,7 +294,8 @@ class DataDir:
         ]
         for directory in (self.path / node for node in self._visit(self._nodes)):
             if directory.is_dir():
-                ours = {"lock", *(p.name for p in [*log_files(directory), *temp_files(directory)])}
+                logs = [*log_files(directory), *temp_files(directory)]
+                ours = {*_NODE_NAMES, *(log.name for log in logs)}
                 names = {path.name for path in without_system_files(directory.iterdir())}
                 foreign += [f"{directory.name}/{name}" for name in names - ours]
         if foreign:

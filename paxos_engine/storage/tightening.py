@@ -12,7 +12,7 @@ from paxos_engine.private_files import tighten
 
 _OWN_FILE: Final = re.compile(
     r"((before-disk-\d+|saved-\d+|outdated)\.)*"
-    r"(log-\d{8}|lock|reached|node\.json|cluster\.json|state-machine\.txt)"
+    r"(log-\d{8}|lock|reached|result-hash|node\.json|cluster\.json|state-machine\.txt)"
     r"(\.new)?"
 )
 """The name of one of our files, also if it was set aside or never finished."""

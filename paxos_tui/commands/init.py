@@ -72,6 +72,11 @@ _phase1_option, _phase2_option = _QUORUM_OPTIONS
     is_flag=True,
     help="With --from: let --machine continue the history of another class, as after a rename.",
 )
+@click.option(
+    "--accept-new-results",
+    is_flag=True,
+    help="With --from: go on although --machine gives old commands other results.",
+)
 def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options: Any) -> None:
     """Create a cluster whose nodes run as processes.
 
@@ -90,7 +95,7 @@ def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options
     if source is not None:
         _init_successor(directory, source, hosts=merge_lists(hosts), **options)
         return
-    for name in ("accept_loss", "accept_other_machine"):
+    for name in ("accept_loss", "accept_other_machine", "accept_new_results"):
         if options.pop(name):
             raise click.UsageError(f"--{name.replace('_', '-')} needs --from OLD")
     with one_line_errors():

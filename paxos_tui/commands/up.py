@@ -24,9 +24,12 @@ from paxos_tui.signals import handle_signals
     is_flag=True,
     help="Unsafe: drop a last batch that does not match its checksums, and continue.",
 )
-def up(
-    directory: Path, names: tuple[str, ...], new: bool, listen: str, accept_damaged_tail: bool
-) -> None:
+@click.option(
+    "--accept-new-results",
+    is_flag=True,
+    help="Once: go on although your state machine gives old commands other results.",
+)
+def up(directory: Path, names: tuple[str, ...], listen: str, **options: bool) -> None:
     """Run this machine's nodes, each as a process with its own disk.
 
     NAMES, such as L1 A1, selects nodes; by default all run whose address belongs to this machine.
@@ -54,8 +57,7 @@ def up(
             try:
                 supervisor.run(
                     lambda: click.echo(f"ready: {' '.join(supervisor.started_names)}"),
-                    new=new,
-                    accept_damaged_tail=accept_damaged_tail,
+                    **options,
                 )
             except ConfigError as error:
                 if not supervisor.stop_request.is_set:

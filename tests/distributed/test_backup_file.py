@@ -28,7 +28,7 @@ from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.init.restore import history_of
 from paxos_engine.distributed.spec import Options, load_spec
 from paxos_engine.roles.clients import sessions
-from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.runtime.subscription import read_next
 from paxos_engine.storage.device import SystemDevice
 from tests.distributed.commands import mistake, run
@@ -87,7 +87,7 @@ def test_the_restored_history_has_each_command_in_its_instance(
     for seed in seeds:
         items, last = random_history(random.Random(seed))
         states = [at for at, item in enumerate(items) if isinstance(item, StateReached)]
-        log = history_of(read(written(items, last))).apply(KeyValueStore)
+        log = history_of(read(written(items, last))).apply(ReplicatedLog())
         found = []
         (item, position) = read_next(log, (1, 0))
         while item:
@@ -130,7 +130,7 @@ def test_any_records_with_a_valid_checksum_are_restored_or_refused(seeds: range)
         except InvalidBackup:
             continue
         machine = Mock(apply=Mock(return_value="ok"))
-        history.apply(Mock(return_value=machine))
+        history.apply(ReplicatedLog(Mock(return_value=machine)))
         assert machine.apply.call_count == len(backup.commands), seed
 
 

@@ -177,30 +177,30 @@ def test_leaders_with_their_own_hash_seeds_reveal_the_order_of_a_set(tmp_path, m
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("later_sales", [0, 20], ids=["replayed", "in a snapshot"])
-def test_the_way_back_from_a_changed_price_keeps_the_total(tmp_path, monkeypatch, later_sales):
+@pytest.mark.parametrize("is_stored", [False, True], ids=["old sales", "later sales"])
+def test_the_way_back_from_a_changed_price_keeps_the_total(tmp_path, monkeypatch, is_stored):
     monkeypatch.chdir(tmp_path)  # for FILE
     cluster = LocalCluster(tmp_path / "c", machine="shop:Till", options=Options(snapshot_every=20))
     module = cluster.directory / "shop.py"
     module.write_text(TILL.format(price=5))
     with cluster:
         count(cluster, 10)
-        module.write_text(TILL.format(price=70))
-        result = run("restart", cluster.directory, "L1", "L2")
-        assert result.exit_code == 1
-        go_back, _ = re.findall("paxos-tui (.*)", result.stderr)
-        leader = go_back.split()[-1]
-        count(cluster, later_sales)
-        # The restarted leader follows, and may lag behind the answers while its links come back.
-        wait_for(lambda: cluster.status(leader).extent.chosen >= later_sales)
+        (leader,) = {"L1", "L2"} - {cluster.wait_until_ready()}
+        wait_for(lambda: cluster.status("L1").applied == cluster.status("L2").applied)
+        module.write_text(TILL.format(price="(5 if self.total < 50 else 70)" if is_stored else 70))
+        result = run("restart", cluster.directory, leader)
+        assert result.exit_code == (not is_stored)
+        count(cluster, 20)
+        if is_stored:
+            wait_for(lambda: cluster.status(leader).extent.chosen >= 31)
         module.write_text(TILL.format(price="(2 + 3)"))
-        assert run(*shlex.split(go_back)).exit_code == bool(later_sales)
-        if later_sales:
+        way_back = run("restart", cluster.directory, leader)
+        assert way_back.exit_code == is_stored
+        if is_stored:
+            assert f"move its data/{leader} away" in " ".join(way_back.stderr.split())
             cluster.spec.data_dir(leader).rename("away")
-            save, replace = commands_in(status(cluster))
-            type_in(save)
-            cluster.control(leader, "kill")
-            type_in(replace)
+            for command in commands_in(status(cluster)):
+                type_in(command)
             wait_for(lambda: cluster.status(leader).takes_part)
         type_in(f"restart {cluster.directory} L1 L2")
-        assert run("submit", cluster.directory, "total").output == f"{5 * (10 + later_sales)}\n"
+        assert run("submit", cluster.directory, "total").output == "150\n"

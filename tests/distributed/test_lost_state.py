@@ -1,16 +1,13 @@
-"""`restart` stops at a leader whose `restore` had no effect, and its advice works."""
+"""No leader serves after a `restore` without effect, and the advice works."""
 
-import os
 import re
 import shlex
-import signal
 
 import pytest
 
 from paxos_engine import connect
-from paxos_engine.distributed.backup.best_leader import without_lost_state
 from paxos_engine.distributed.spec import Options
-from tests.distributed.commands import mistake, run
+from tests.distributed.commands import run, run_process
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 
 pytestmark = pytest.mark.slow
@@ -93,9 +90,8 @@ def restart_with(cluster, source):
     stopped = run("restart", cluster.directory, "L1", "L2")
     assert stopped.exit_code == 1
     (leader,) = re.findall(r"(L\d) is restarting", stopped.stdout)
-    status = run("status", cluster.directory, "--strict")
-    assert status.exit_code == 1
-    assert f"in {leader}, Jobs.restore() had no effect" in status.stderr
+    assert "had no effect on any existing attribute of Jobs" in stopped.stderr
+    assert cluster.status(leader).status == "broken"
     return leader, stopped.stderr
 
 
@@ -109,11 +105,11 @@ def follow(advice, words):
 
 def end_false_doubt(cluster, source, advice):
     """Edit the class as the advice says, and run its command."""
-    words = r"nothing was lost, set (\S+) to (\w+) in __init__\(\) and to (\w+) in restore"
+    words = r"kept elsewhere, set (\S+) to (\w+) in __init__\(\) and to (\w+) in restore"
     name, first, then = re.search(words, " ".join(advice.split())).groups()
     source = source.replace("__init__(self):", f"__init__(self):\n        {name} = {first}")
     edit(cluster, f"{source}        {name} = {then}\n")
-    follow(advice, "nothing was lost")
+    follow(advice, "To go back")
     wait_for(lambda: run("status", cluster.directory, "--strict").exit_code == 0)
 
 
@@ -127,28 +123,42 @@ def size_at(cluster, leader):
 def test_a_corrected_restore_brings_the_state_back(cluster):
     submit(cluster, "job", 25)
     leader, advice = restart_with(cluster, WITHOUT_SELF)
-    edit(cluster, JOBS)
-    follow(advice, "orrect restore")
-    assert size_at(cluster, leader) == "25"
-
-
-def test_a_leader_that_has_stored_its_loss_gets_the_state_from_its_peer(cluster, tmp_path):
     submit(cluster, "job", 25)
-    leader, _ = restart_with(cluster, WITHOUT_SELF)
-    submit(cluster, "job", 25)
-    wait_for(lambda: cluster.status(leader).has_new_snapshot)
-    (source_of_backups,) = without_lost_state(cluster.spec, cluster.key, ["L1", "L2"])
-    assert source_of_backups != leader
-    assert without_lost_state(cluster.spec, cluster.key, [leader]) == [leader]
     edit(cluster, JOBS)
-    advice = mistake("restart", cluster.directory, leader)
-    cluster.spec.data_dir(leader).rename(tmp_path / "away")
-    pid = cluster.status(leader).pid
-    assert f"kill {pid}" in advice
-    os.kill(pid, signal.SIGTERM)
-    wait_for(lambda: cluster.status(leader).pid is None)
-    follow(advice, f"move its data/{leader} away")
+    follow(advice, "To go back")
     assert size_at(cluster, leader) == "50"
+
+
+def test_neither_up_nor_a_successor_starts_without_the_state(cluster, tmp_path):
+    submit(cluster, "job", 25)
+    cluster.stop()
+    edit(cluster, WITHOUT_SELF)
+    for command in (["up"], ["init", str(tmp_path / "new"), "--from"]):
+        refused = run_process(*command, str(cluster.directory))
+        assert refused.returncode == 2
+        (line,) = refused.stderr.splitlines()
+        assert re.search("had no effect.*--accept-new-results$", line)
+    edit(cluster, JOBS)
+    with cluster:
+        assert submit(cluster, "size") == "25"
+
+
+@pytest.mark.parametrize("from_backup", [False, True])
+def test_a_state_that_init_has_accepted_starts(cluster, tmp_path, from_backup):
+    submit(cluster, "size", 45)
+    source = tmp_path / "file.backup" if from_backup else cluster.directory
+    if from_backup:
+        assert run("backup", cluster.directory, source).exit_code == 0
+    cluster.stop()
+    new = tmp_path / "new"
+    new.mkdir()
+    (new / "jobs.py").write_text(NEW_FORMAT, encoding="utf-8")
+    command = ["init", str(new), "--from", str(source), "--machine", "jobs:Jobs"]
+    refused = run_process(*command)
+    assert refused.returncode == 2
+    assert run_process(*command, refused.stderr.split()[-1]).returncode == 0
+    with LocalCluster(new) as successor:
+        assert submit(successor, "size") == "0"
 
 
 def test_the_restart_goes_on_if_the_state_was_empty(cluster):
@@ -160,14 +170,11 @@ def test_the_restart_goes_on_if_the_state_was_empty(cluster):
 
 
 @pytest.mark.parametrize("source", [pytest.param(TIDIES, id="tidies")])
-@pytest.mark.parametrize("later_jobs", [1, 25])
-def test_the_advice_ends_a_false_doubt_for_good(cluster, source, later_jobs):
+def test_the_advice_ends_a_false_doubt_for_good(cluster, source):
     submit(cluster, "job", 25)
-    leader, _ = restart_with(cluster, source)
-    submit(cluster, "job", later_jobs)
-    wait_for(lambda: cluster.status(leader).has_new_snapshot == (later_jobs == 25))
-    end_false_doubt(cluster, source, run("status", cluster.directory).stderr)
+    leader, advice = restart_with(cluster, source)
+    end_false_doubt(cluster, source, advice)
     for _ in range(2):
         size = submit(cluster, "job", 25)
         assert run("restart", cluster.directory, "L1", "L2").exit_code == 0
-    assert size_at(cluster, leader) == size == str(75 + later_jobs)
+    assert size_at(cluster, leader) == size == "75"

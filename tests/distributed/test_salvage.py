@@ -13,7 +13,7 @@ from paxos_engine.distributed.init.salvage import recover_history, void_disks
 from paxos_engine.roles.assembly.parameters import node_names
 from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, CompactedRecord, DisksRecord
 from paxos_engine.roles.events import AcceptedValue, Entry, ValueChosen
-from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.new_disks.rejoin import first_record
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
@@ -41,7 +41,7 @@ def test_chosen_values_survive_although_no_leader_learned_them(phase1: int, phas
 def test_a_hole_becomes_a_no_op() -> None:
     history = recover_history({"A1": [AcceptRecord(NUMBER, 2, VALUE)], "A2": []}, THREE)
     assert [entry.value for entry in history.entries] == [NOOP, VALUE]
-    assert history.apply(KeyValueStore).applied_up_to == 2
+    assert history.apply(ReplicatedLog()).applied_up_to == 2
 
 
 def test_a_dropped_instance_must_come_from_a_leader() -> None:

@@ -18,7 +18,7 @@ import pytest
 from paxos_engine import ClusterConfig, StateMachineError
 from paxos_engine.roles.history.restore_check import restore_machine
 from paxos_engine.trace.recording.zstandard import zstd
-from tests.runtime.driving import new_cluster
+from tests.runtime.driving import new_cluster, until
 from tests.runtime.mistakes import Total
 from tests.runtime.restore_table import CORRECT, EXTRAS, FAULTY, restore_case
 from tests.work_budget import seeds
@@ -115,10 +115,12 @@ class Slotted:
     restore = Notes.restore
 
 
-def run(machine, data_dir, *commands):
+def run(machine, data_dir, *commands, **options):
     """Return the last result. The classes stand for versions of one, so none is recorded."""
     (data_dir / "state-machine.txt").unlink(missing_ok=True)
-    config = ClusterConfig(acceptors=1, machine=machine, data_dir=data_dir, snapshot_every=1)
+    config = ClusterConfig(
+        acceptors=1, machine=machine, data_dir=data_dir, snapshot_every=1, **options
+    )
     with new_cluster(config) as cluster:
         results = [cluster.submit(command).result().result for command in commands]
     assert (cluster.violation, cluster.failures) == (None, ())
@@ -136,13 +138,36 @@ def test_a_restore_that_cannot_take_effect_is_refused(tmp_path, machine, mistake
 
 
 @pytest.mark.parametrize("machine", [Ignores, Misspells, StampedReturns])
-def test_a_restore_in_doubt_leaves_a_copy_for_the_corrected_class(tmp_path, machine, caplog):
+def test_a_restore_without_effect_is_refused_and_loses_nothing(tmp_path, machine):
     run(machine, tmp_path, "a", "b")
-    run(machine, tmp_path, "list")
-    (message,) = caplog.messages
-    assert re.search("no effect.*before-restore-", message)
-    (copy,) = tmp_path.glob("before-restore-*")
-    assert run(Notes, copy, "list") == "a b"
+    with pytest.raises(StateMachineError, match="had no effect"):
+        run(machine, tmp_path, "list")
+    assert not list(tmp_path.glob("before-restore-*"))
+    assert run(Notes, tmp_path, "list") == "a b"
+
+
+def test_a_peers_snapshot_is_refused_if_restore_has_no_effect():
+    config = ClusterConfig(leaders=3, acceptors=1, machine=Ignores, snapshot_every=2)
+    with new_cluster(config) as cluster:
+        cluster.crash("L1")
+        until(lambda: cluster.status("L1") == "crashed")
+        for note in "abcdefgh":
+            cluster.submit(note).result()
+        until(lambda: cluster.kept("L3") < 4)
+        cluster.recover("L1")
+        until(lambda: cluster.failures)
+        assert re.search("L1 refused a snapshot.*had no effect", cluster.failures[0])
+        assert cluster.applied("L1")[0] == 0
+        assert cluster.submit("list").result().result == "a b c d e f g h"
+
+
+def test_a_copy_of_an_earlier_version_is_kept(tmp_path):
+    run(Notes, tmp_path, "a")
+    log = tmp_path / "before-restore-7/L1/log-00000001"
+    log.parent.mkdir(parents=True)
+    log.write_text("records")
+    run(Notes, tmp_path, "b", accept_new_results=True)
+    assert log.read_text() == "records"
 
 
 def test_an_empty_state_in_an_old_format_still_opens(tmp_path, caplog):
@@ -156,13 +181,31 @@ def test_an_empty_state_in_an_old_format_still_opens(tmp_path, caplog):
     assert "no effect" not in caplog.text
 
 
-def test_the_warning_gives_both_sizes(tmp_path, caplog):
+def test_the_refusal_gives_both_sizes(tmp_path):
     run(Notes, tmp_path, "a" * 1_000, "list")
-    run(Ignores, tmp_path, "list")
-    assert "has shrunk from 1,004 to 2 bytes" in caplog.text
+    with pytest.raises(StateMachineError, match="has shrunk from 1,004 to 2 bytes"):
+        run(Ignores, tmp_path, "list")
 
 
-def test_the_advice_ends_the_doubt_of_a_correct_machine(tmp_path, caplog):
+class Padded(Notes):
+    """An earlier format, which is longer also for the empty state."""
+
+    def snapshot(self):
+        return super().snapshot() + b" "
+
+
+def test_an_accepted_snapshot_stays_accepted_but_no_later_one(tmp_path):
+    run(Padded, tmp_path, "list")
+    with pytest.raises(StateMachineError, match=r"ClusterConfig\(accept_new_results=True\)"):
+        run(InPlace, tmp_path, "list")
+    config = ClusterConfig(acceptors=1, machine=InPlace, data_dir=tmp_path, accept_new_results=True)
+    new_cluster(config).start().stop()
+    assert run(InPlace, tmp_path, "a") == "a"
+    with pytest.raises(StateMachineError, match="had no effect"):
+        run(Ignores, tmp_path, "list")
+
+
+def test_the_advice_ends_the_doubt_of_a_correct_machine(tmp_path):
     class Advised(InPlace):
         def __init__(self):
             super().__init__()
@@ -172,17 +215,11 @@ def test_the_advice_ends_the_doubt_of_a_correct_machine(tmp_path, caplog):
             super().restore(snapshot)
             self.restored = True
 
-    class Padded(Notes):
-        def snapshot(self):
-            return super().snapshot() + b" "
-
     run(Padded, tmp_path, "list")
-    run(InPlace, tmp_path, "list")
-    assert "set self.restored to False in __init__() and to True in restore()" in caplog.text
-    caplog.clear()
-    (copy,) = tmp_path.glob("before-restore-*")
-    run(Advised, copy, "list")
-    assert "no effect" not in caplog.text
+    advice = "set self.restored to False in __init__() and to True in restore()"
+    with pytest.raises(StateMachineError, match=re.escape(advice)):
+        run(InPlace, tmp_path, "list")
+    assert run(Advised, tmp_path, "a") == "a"
 
 
 @seeds(1, 20)

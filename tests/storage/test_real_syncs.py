@@ -92,14 +92,6 @@ def test_the_new_name_of_a_log_that_is_set_aside_is_synced(path, syncs):
         assert syncs.is_synced(path / "A1")
 
 
-def test_a_kept_copy_is_synced_with_its_name(path, syncs):
-    with closing(open_dir(path)) as data:
-        copy = data.keep_copy("copy")
-        assert [
-            entry for entry in (path, copy, *copy.rglob("*")) if not syncs.is_synced(entry)
-        ] == []
-
-
 def test_a_high_water_mark_is_synced_once_it_lags_by_the_most_allowed(tmp_path, syncs):
     with closing(HighWaterMarks(tmp_path, ["A1"])) as marks:
         marks.update("A1", SYNC_EVERY - 1)

@@ -17,7 +17,6 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, addresses_text
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.status import ROUND_SECONDS, StatusPoller
 from paxos_engine.runtime.config import ConfigError
 
 STRAGGLER_SECONDS: Final = 2.0
@@ -68,14 +67,3 @@ def ask_leaders(spec: ClusterSpec, key: ClusterKey, timeout: float) -> dict[str,
         if applied
         else f"no leader has answered for {timeout:g} s ({addresses_text(waiting)})"
     )
-
-
-def without_lost_state(spec: ClusterSpec, key: ClusterKey, leaders: list[str]) -> list[str]:
-    """Leave out the `leaders` that seem to have lost their state, if another one takes part."""
-    if not spec.machine:
-        return leaders
-    with StatusPoller(spec, key, leaders) as poller:
-        trusted = [node for node in poller.poll(ROUND_SECONDS) if not node.restore_doubt]
-    if any(node.takes_part for node in trusted):
-        return [node.name for node in trusted]
-    return leaders

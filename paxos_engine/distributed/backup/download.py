@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import IO, Final, NamedTuple, TypeAlias
 
-from paxos_engine.distributed.backup.best_leader import ask_leaders, without_lost_state
+from paxos_engine.distributed.backup.best_leader import ask_leaders
 from paxos_engine.distributed.backup.file_format import BackupWriter
 from paxos_engine.distributed.backup.target_instance import Unavailable, find_read_index
 from paxos_engine.distributed.client.background_loop import BackgroundLoop
@@ -74,7 +74,7 @@ def download(
             None if without_quorum else monitor,  # that cluster has usually failed already
             BackgroundLoop(),
             is_exempt=True,
-            leaders=without_lost_state(spec, key, leaders),
+            leaders=leaders,
         )
         try:
             for item in _read_up_to(subscription, instance, timeout, on_progress):

@@ -6,7 +6,7 @@ import contextlib
 import itertools
 import secrets
 from collections import Counter
-from collections.abc import Sequence, Set
+from collections.abc import Iterator, Sequence, Set
 from pathlib import Path
 from typing import Final
 
@@ -19,6 +19,7 @@ from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.roles.assembly.parameters import node_names
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
+from paxos_engine.storage.disk import StorageError
 
 LOOPBACK: Final = "127.0.0.1"
 DEFAULT_BASE_PORT: Final = 7400
@@ -116,6 +117,18 @@ def refuse_existing(directory: Path) -> None:
     patterns = (CLUSTER_FILE, "cluster.json", "state/*/node.json", "data/*/log-*")
     if any(any(directory.glob(pattern)) for pattern in patterns):
         raise ConfigError(f"{directory} already holds a cluster: give a new directory")
+
+
+@contextlib.contextmanager
+def repeatable(directory: Path) -> Iterator[None]:
+    """Add to the error of a failed write that the command can be repeated."""
+    try:
+        with storage_errors(directory):
+            yield
+    except StorageError as error:
+        raise StorageError(
+            f"{error}; nothing is lost: make room or mend the cause, and repeat this command"
+        ) from error
 
 
 def write_key(directory: Path) -> None:

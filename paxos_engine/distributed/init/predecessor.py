@@ -37,6 +37,7 @@ from paxos_engine.storage.device import (
 from paxos_engine.storage.disk import DamagedLog, InUse, StorageError
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE, read_machine
 from paxos_engine.storage.manifest import RETIRED_NAME, Manifest, read_manifest, write_manifest
+from paxos_engine.storage.result_hash import ResultHash, ResultHashFile
 from paxos_engine.storage.tightening import tighten_own_files
 
 PROBE_SECONDS: Final = 2.0
@@ -103,6 +104,14 @@ class Predecessor(ABC):
                 reasons[node] = str(error)
         usable = {node: records for node, records in wals.items() if node not in reasons}
         return usable, {node: reasons[node] for node in self.nodes if node in reasons}
+
+    def result_hashes(self) -> list[ResultHash]:
+        """Return what the leaders have stored of their results, as far as it can be read."""
+        found = []
+        for leader in self.leaders:
+            with suppress(OSError):  # its log is then left out too, with the reason
+                found.append(ResultHashFile(self._data_dir(leader), self.id).read())
+        return [result for result in found if result is not None]
 
     def read_remains(self) -> Remains:
         """Return every record that can be read, also from disks that cannot be trusted."""

@@ -14,7 +14,8 @@ from typing import Any, Final
 
 from paxos_engine.distributed.address import PORT_KINDS, Address, is_local
 from paxos_engine.distributed.backup.file_format import Backup, InvalidBackup
-from paxos_engine.distributed.init.create import free_ports
+from paxos_engine.distributed.init.create import free_ports, repeatable
+from paxos_engine.distributed.init.machine_trial import Expectation, try_machine
 from paxos_engine.distributed.init.salvage import History
 from paxos_engine.distributed.init.successor import (
     PENDING_FILE,
@@ -23,9 +24,7 @@ from paxos_engine.distributed.init.successor import (
     given_options,
     inherited_options,
     plan_after,
-    repeatable,
     resume,
-    try_machine,
     write_pending,
 )
 from paxos_engine.distributed.keys import KEY_FILE
@@ -34,7 +33,6 @@ from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.roles.clients.sessions import SESSION_TTL, Sessions
 from paxos_engine.roles.effects import ChosenRecord
-from paxos_engine.roles.history.machine import StateMachineError
 from paxos_engine.roles.history.snapshot import Snapshot, SnapshotBody
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber, Value, value_of
 from paxos_engine.runtime.config import ConfigError
@@ -50,13 +48,19 @@ _NUMBER: Final = ProposalNumber(1, 1)
 
 
 def restore_cluster(
-    directory: Path, backup: Backup, *, accept_other_machine: bool = False, **options: Any
+    directory: Path,
+    backup: Backup,
+    *,
+    accept_other_machine: bool = False,
+    accept_new_results: bool = False,
+    **options: Any,
 ) -> Successor:
     """Create a cluster with a new id and key from `backup`.
 
     `options` are those of `plan_cluster`. Omitted ones are the original's, except for the hosts and
     the state machine: a file must not decide whom we call or what we import. With
-    `accept_other_machine`, a user's machine may have another name than the original's.
+    `accept_other_machine`, a user's machine may have another name than the original's. With
+    `accept_new_results`, it may arrive at another state; see `ClusterConfig`.
 
     Raises:
         ConfigError: an option, the directory or the state machine does not fit.
@@ -69,6 +73,7 @@ def restore_cluster(
             f" put it in {directory}, and give --machine {original}"
         )
     recorded = "" if accept_other_machine else backup.spec.identity["machine"]
+    expected = Expectation(recorded, accept_new_results=accept_new_results)
     with storage_errors(directory), handing_over(directory, service_user(directory)):
         spec, warnings = _plan(directory, backup.spec, given)
         spec = resume(spec)
@@ -76,15 +81,13 @@ def restore_cluster(
             raise ConfigError(f"{directory / KEY_FILE} exists: remove it to get a new key")
         history = history_of(backup)
         anchor = AnchoredPath(directory)  # the machine may call chdir
-        try:
-            doubts = try_machine(spec, directory, history, recorded)
-        except StateMachineError as error:
-            raise ConfigError(f"{error}; use the code that the original cluster ran") from error
+        remedy = "use the code that the original cluster ran"
+        results = try_machine(spec, directory, history, expected, remedy)
         target = replace(spec, directory=anchor.path)
         with repeatable(directory):
-            write_pending(target, history)
+            write_pending(target, history, results)
             activate(target)
-    return Successor(spec, history.last, (*warnings, *doubts))
+    return Successor(spec, history.last, warnings)
 
 
 def history_of(backup: Backup) -> History:

@@ -6,7 +6,7 @@ This is phase 1 with files in place of messages. No promise is needed, as no nod
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import reduce
 from pathlib import Path
@@ -22,7 +22,6 @@ from paxos_engine.roles.effects import (
     SnapshotRecord,
 )
 from paxos_engine.roles.history.log import ReplicatedLog
-from paxos_engine.roles.history.machine import StateMachine
 from paxos_engine.roles.history.snapshot import Snapshot
 from paxos_engine.roles.new_disks.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import Quorums
@@ -76,9 +75,8 @@ class History:
         """Return the WAL of an acceptor that votes only on later instances."""
         return [CompactedRecord(self.last)] if self.last else []
 
-    def apply(self, machine: Callable[[], StateMachine]) -> ReplicatedLog:
-        """Return the log after applying this history; StateMachineError if `machine` fails."""
-        log = ReplicatedLog(machine)
+    def apply(self, log: ReplicatedLog) -> ReplicatedLog:
+        """Apply this history to an empty log, and return that. Raises StateMachineError."""
         if self.snapshot and not log.install(self.snapshot) and log.restore_error:
             raise log.restore_error
         for entry in self.entries:

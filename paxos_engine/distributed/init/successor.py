@@ -13,15 +13,21 @@ So the two clusters can never both run, and a repetition simply starts again at 
 from __future__ import annotations
 
 import shutil
-from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from collections.abc import Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
 import msgspec
 
-from paxos_engine.distributed.init.create import plan_cluster, refuse_existing, write_key
+from paxos_engine.distributed.init.create import (
+    plan_cluster,
+    refuse_existing,
+    repeatable,
+    write_key,
+)
+from paxos_engine.distributed.init.machine_trial import Expectation, try_machine
 from paxos_engine.distributed.init.predecessor import Predecessor, find_predecessor
 from paxos_engine.distributed.init.salvage import (
     History,
@@ -41,19 +47,16 @@ from paxos_engine.distributed.spec import (
     read_small_file,
 )
 from paxos_engine.private_files import SHARED_FILE_MODE
-from paxos_engine.roles.history.machine import StateMachineError
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.runtime.machine_check import known_lineage, restore_doubt
 from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.device import SystemDevice, make_directory, sync_tree, write_atomically
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.machine_record import (
     KEY_VALUE_STORE,
     belongs_to,
-    is_machine_of,
-    when_to_take_over,
 )
+from paxos_engine.storage.result_hash import ResultHash, ResultHashFile
 from paxos_engine.storage.wal import log_files
 from paxos_engine.system_files import without_system_files
 
@@ -79,6 +82,7 @@ def create_successor(
     *,
     accept_loss: bool = False,
     accept_other_machine: bool = False,
+    accept_new_results: bool = False,
     **options: Any,
 ) -> Successor:
     """Create the successor of the cluster at `source`, and retire that one.
@@ -86,6 +90,7 @@ def create_successor(
     `options` are those of `plan_cluster`. Omitted ones are inherited from the old cluster.
     With `accept_loss`, too few disks will do, if they have the beginning of the history.
     With `accept_other_machine`, a user's machine may have another name than the old one.
+    With `accept_new_results`, it may arrive at another state; see `ClusterConfig`.
 
     Raises:
         ConfigError: an option, a directory or the state machine does not fit.
@@ -110,17 +115,20 @@ def create_successor(
             )
         history = _recover(old, accept_loss=accept_loss)
         module_names = [path.name for path in _machine_modules(old.directory, spec)]
-        owner_name = "" if accept_other_machine else old.machine
+        expected = Expectation(
+            machine="" if accept_other_machine else old.machine,
+            results=_comparable(old.result_hashes(), history),
+            accept_new_results=accept_new_results,
+        )
         anchor = AnchoredPath(directory)  # the machine may call chdir
-        try:
-            home = old.directory if module_names else directory
-            old.warnings += try_machine(spec, home, history, owner_name)
-        except StateMachineError as error:
-            raise ConfigError(f"{error}; give the --machine that wrote {source}") from error
+        home = old.directory if module_names else directory
+        remedy = f"give the --machine that wrote {source}"
+        results = try_machine(spec, home, history, expected, remedy)
         target = replace(spec, directory=anchor.path)
         with repeatable(directory):
             with handing_over(target.directory, owner, module_names):
-                write_pending(target, history, [old.directory / name for name in module_names])
+                modules = [old.directory / name for name in module_names]
+                write_pending(target, history, results, modules)
             with storage_errors(old.directory):
                 old.retire(target)
             activate(target)
@@ -270,55 +278,15 @@ def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
     ]
 
 
-def try_machine(spec: ClusterSpec, home: Path, history: History, recorded: str) -> list[str]:
-    """Apply `history` as the first leader of the new cluster will; return any warning.
-
-    The machine's module is installed, or lies in `home`. `recorded` names the machine that has
-    made the history; if it is empty, any will do.
-
-    Raises:
-        ConfigError: the machine cannot be loaded or made, lacks a method, or is another one.
-        StateMachineError: it fails on the history.
-    """
-    store = NodeStore(spec, spec.leaders[0])  # before the module can call chdir
-    make = replace(spec, directory=home).load_machine()
-    if lineage := known_lineage(make):  # before any folder is made
-        _refuse_other_machine(recorded, spec.machine, lineage)
-    with ExitStack() as lock:
-        if spec.machine:  # the key-value store uses no files
-            with repeatable(spec.directory):
-                lock.enter_context(store)
-                store.make_data_dir()
-        machine = spec.make_first_machine(make)
-        _refuse_other_machine(recorded, spec.machine, machine.lineage)
-        doubt = restore_doubt(history.apply(machine))
-    return [f"{doubt}: check restore() before you run paxos-tui up"] if doubt else []
+def _comparable(results: Sequence[ResultHash], history: History) -> list[ResultHash]:
+    """Leave out the hashes of instances in which `history` may differ from the old cluster's."""
+    certain = history.loss.certain if history.loss else history.last
+    return [result for result in results if result.instance <= certain]
 
 
-def _refuse_other_machine(recorded: str, given: str, lineage: Sequence[str]) -> None:
-    # A cluster file may name a function, or a class that another module defines.
-    if is_machine_of(recorded, (given, *lineage)):
-        return
-    remedy = "leave out --machine" if recorded == KEY_VALUE_STORE else "give its class as --machine"
-    raise ConfigError(
-        f"the history {belongs_to(recorded, given)}: {remedy}. {when_to_take_over(recorded)}, add"
-        " --accept-other-machine"
-    )
-
-
-@contextmanager
-def repeatable(directory: Path) -> Iterator[None]:
-    """Add to the error of a failed write that the command can be repeated."""
-    try:
-        with storage_errors(directory):
-            yield
-    except StorageError as error:
-        raise StorageError(
-            f"{error}; nothing is lost: make room or mend the cause, and repeat this command"
-        ) from error
-
-
-def write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path] = ()) -> None:
+def write_pending(
+    spec: ClusterSpec, history: History, results: ResultHash, modules: Sequence[Path] = ()
+) -> None:
     """Write the whole cluster, with its file under a name from which no node starts."""
     device = SystemDevice()
     make_directory(spec.directory, device)
@@ -344,6 +312,8 @@ def write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path] =
             for leftover in log_files(spec.data_dir(name)) if store.has_wal else ():
                 device.unlink(leftover)
             store.create(records.get(name, ()))
+            if spec.machine and name in spec.leaders:
+                ResultHashFile(spec.data_dir(name), spec.id).write(results)
     write_key(spec.directory)
 
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from paxos_engine.roles.events import Applied
-from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.history.snapshot import Snapshot
 from paxos_engine.roles.values import Value
+from paxos_engine.runtime.checked_log import CheckedLog
 
 
-class CheckpointedLog(ReplicatedLog):
+class CheckpointedLog(CheckedLog):
     """Remembers the hash at the last odd multiple of each power of two.
 
     That is a few dozen at most, and two leaders usually share one that is about as far back as

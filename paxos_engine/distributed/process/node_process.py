@@ -65,16 +65,21 @@ from paxos_engine.roles.history.machine import error_text
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.new_disks.disks import disk_of
+from paxos_engine.runtime.checked_log import is_refusal
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.runtime.machine_check import machine_name, restore_doubt
+from paxos_engine.runtime.machine_check import machine_name
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.process import relax_collector
+from paxos_engine.runtime.result_keeper import ResultKeeper
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.disk import DamagedLog, LogFault, LostLog, StorageError
+from paxos_engine.storage.result_hash import ResultHash, ResultHashFile
 from paxos_engine.wire.pump import PortInUse
 
 REPORT_SECONDS: Final = 0.1
 """The time between two status reports to the supervisor, and between a primary's beacons."""
+
+_HOW_TO_ACCEPT: Final = "start paxos-tui up once with --accept-new-results"
 
 _ID_BITS: Final = 48
 _ID_BITS_PER_INCARNATION: Final = 36
@@ -90,6 +95,7 @@ class Launch(msgspec.Struct):
     accept_damaged_tail: bool
     faults: SetFaults | None
     listen: dict[str, str] = {}
+    accept_new_results: bool = False
 
 
 class _NodeDevice(SystemDevice):
@@ -127,6 +133,18 @@ class _NodeDevice(SystemDevice):
         return self._reserve.open_file(lambda: self._watchdog.call(self._directory, open_file))
 
 
+class _WatchedResultFile(ResultHashFile):
+    """Shows its writes to the watchdog."""
+
+    def __init__(self, directory: Path, cluster: str, watchdog: DiskWatchdog) -> None:
+        super().__init__(directory, cluster)
+        self._directory = directory
+        self._watchdog = watchdog
+
+    def write(self, result: ResultHash) -> None:
+        self._watchdog.call(self._directory, super().write, result)
+
+
 class NodeProcess:
     """One node with its sockets, disk and event files, all served by one thread.
 
@@ -159,6 +177,7 @@ class NodeProcess:
         protocol = replace(
             spec.protocol, run=secrets.token_hex(6), rules=Rules(client=RenewingClient)
         )
+        self._results = self._keep_results(launch, watchdog, resources)
         store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
         listeners = resources.enter_context(contextlib.closing(Listeners(launch.key)))
         self._reserve = listeners.reserve
@@ -184,8 +203,10 @@ class NodeProcess:
             defers_rewrite=partial(should_defer_rewrite, protocol),
         )
         self._running = running
+        self._results.prepare(running.role)
         if launch.incarnation > 1 or disk.mark or store.note:
             self._restore(store, guard)
+        self._results.note(running)
         if name in spec.clients:
             server = RpcServer(listeners, spec, name, "service", Submit)
             leaders = [
@@ -275,8 +296,6 @@ class NodeProcess:
             self._events.flush()
             store.mark_announced()
         node.restore(store.note, is_first=True)
-        if isinstance(role, PaxosLeader) and (doubt := restore_doubt(role.log)):
-            logging.getLogger("paxos_engine.distributed").warning("%s", doubt)
         if node.error is None and isinstance(role, PaxosAcceptor | PaxosLeader):
             store.check_number(state, role.disks)
             guard.role_table = lambda: role.disks
@@ -289,8 +308,21 @@ class NodeProcess:
         self._pauses.before_turn()
         self._running.turn()
         self._pauses.after_turn()
+        self._results.note(self._running)
         if isinstance(role := self._running.role, PaxosLeader) and not self._running.disk.pending:
             self._stored = role.log.chosen_up_to
+
+    def _keep_results(
+        self, launch: Launch, watchdog: DiskWatchdog, resources: contextlib.ExitStack
+    ) -> ResultKeeper:
+        """Call this before the disk is opened, so that the last hash is stored after its close."""
+        spec = self._spec
+        file = None
+        if spec.machine and self._name in spec.leaders:
+            file = _WatchedResultFile(spec.data_dir(self._name), spec.id, watchdog)
+        keeper = ResultKeeper(file, launch.accept_new_results, _HOW_TO_ACCEPT)
+        resources.callback(keeper.store)
+        return keeper
 
     def _clock(self) -> float:
         return time.monotonic() - self._started_at
@@ -361,8 +393,6 @@ class NodeProcess:
             kept=None if log is None else log.kept,
             earlier_hashes=log.earlier_hashes if isinstance(log, CheckpointedLog) else {},
             machine="" if log is None else machine_name(type(log.machine)),
-            restore_doubt="" if log is None else restore_doubt(log),
-            has_new_snapshot=bool(log and log.snapshot and log.snapshot.applied > log.restored_at),
         )
         if self._name not in self._spec.clients:
             status = _with_log_state(status, self._running.log_watch.fault)
@@ -399,7 +429,7 @@ class NodeProcess:
 def _with_log_state(status: NodeStatus, fault: LogFault | None) -> NodeStatus:
     if fault is None:
         return msgspec.structs.replace(status, log_state="in place")
-    # Not "broken": every version takes that for a process that has ended, with no memory to save.
+    # Not "broken": that means a process that has ended, with no memory to save.
     return msgspec.structs.replace(
         status,
         status="failed",
@@ -438,6 +468,7 @@ def broken_status(name: str, reason: str, error: BaseException) -> NodeStatus:
         disk_lost=is_lost,
         awaits_disk=is_missing,
         disk_error=is_disk_error(error),
+        wrong_state=is_refusal(error),
     )
 
 
@@ -461,7 +492,7 @@ def main(name: str, descriptor: int) -> int:
     except (EOFError, ConnectionError):
         return 0  # the supervisor has gone
     except BaseException as error:  # the user's state machine may call sys.exit
-        if not isinstance(error, ConfigError | StorageError | PortInUse):
+        if not (isinstance(error, ConfigError | StorageError | PortInUse) or is_refusal(error)):
             logging.getLogger("paxos_engine.distributed").exception("%s is broken", name)
         with contextlib.suppress(OSError):
             channel.send_bytes(msgspec.msgpack.encode(broken_status(name, _describe(error), error)))

@@ -76,6 +76,8 @@ class Child:
         files: NodeFiles,
         accept_damaged_tail: bool,
         launcher: Launcher,
+        *,
+        accept_new_results: bool = False,
     ) -> None:
         self.name = files.name
         self.channel: Connection | None = None
@@ -84,6 +86,7 @@ class Child:
         self._key = key
         self._files = files
         self._accept_damaged_tail = accept_damaged_tail
+        self._accept_new_results = accept_new_results
         self._launcher = launcher
         self._process: LaunchedProcess | None = None
         self._report = NodeStatus(self.name, "starting")
@@ -386,6 +389,7 @@ class Child:
         except (ConfigError, StorageError, OSError) as error:
             self._report = node_process.broken_status(self.name, str(error), error)
         self._accept_damaged_tail = False  # the user has accepted only the damage known so far
+        self._accept_new_results = False  # nor the results of a later edit
 
     def _spawn(self) -> None:
         self.channel, theirs = Pipe()
@@ -399,6 +403,7 @@ class Child:
             self._accept_damaged_tail,
             self._faults,
             dict(self._spec.listen),
+            self._accept_new_results,
         )
         self.channel.send_bytes(msgspec.msgpack.encode(launch))
 

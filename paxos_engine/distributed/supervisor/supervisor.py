@@ -46,6 +46,7 @@ from paxos_engine.distributed.supervisor.machine_trial import check_machine
 from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from paxos_engine.distributed.supervisor.twins import check_no_twins
 from paxos_engine.distributed.transport import READABLE, Listeners
+from paxos_engine.runtime.leader_alignment import align_leaders
 from paxos_engine.runtime.openfiles import allow_open_files
 from paxos_engine.storage.disk import InUse, StorageError
 from paxos_engine.wire.pump import PortInUse
@@ -118,7 +119,12 @@ class Supervisor:
         self.stop_request.on_signal()
 
     def run(
-        self, on_ready: Callable[[], None], *, new: bool = False, accept_damaged_tail: bool = False
+        self,
+        on_ready: Callable[[], None],
+        *,
+        new: bool = False,
+        accept_damaged_tail: bool = False,
+        accept_new_results: bool = False,
     ) -> None:
         """Run the nodes until `stop`.
 
@@ -126,6 +132,7 @@ class Supervisor:
             on_ready: called once every node listens, apart from those whose disks hang or fail.
             new: create the disks.
             accept_damaged_tail: see `read_log`.
+            accept_new_results: see `ClusterConfig`. It covers only the first start of each leader.
 
         Raises:
             ConfigError: the cluster file differs from that of the peers, or has a mistake; or
@@ -146,13 +153,18 @@ class Supervisor:
             node_files = self._open_files(resources, new=new)
             for name in self.names:
                 write_listen_host(spec.directory, name, spec.nodes[name], self._listen)
+            if accept_new_results and spec.machine:
+                # The disk of a node that has a preflight left hangs or fails.
+                names = [files.name for files in node_files if files.preflight is None]
+                _align_leaders(spec, names)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
             self._listeners = listeners
             launcher = resources.enter_context(contextlib.closing(self._launcher))
             resources.callback(self._stop_children)
+            new_child = partial(Child, spec, key, accept_new_results=accept_new_results)
             for files in node_files:
                 server = RpcServer(listeners, spec, files.name, "control", ControlRequest)
-                self._children[Child(spec, key, files, accept_damaged_tail, launcher)] = server
+                self._children[new_child(files, accept_damaged_tail, launcher)] = server
             if self._start_children():
                 on_ready()
                 self._watch_children()
@@ -327,6 +339,18 @@ def _try_lock(store: NodeStore, *, new: bool) -> bool:
             raise
         return False
     return True
+
+
+def _align_leaders(spec: ClusterSpec, names: Sequence[str]) -> None:
+    """Apply `align_leaders` to the leaders among `names`, whose files must be locked."""
+    _log.warning("--accept-new-results is given: leave it out from the next start on")
+    with contextlib.ExitStack() as resources:
+        disks = []
+        for name in (name for name in spec.leaders if name in names):
+            store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
+            with contextlib.suppress(StorageError):  # the node's own start reports it
+                disks.append(store.open_disk())
+        align_leaders(disks)
 
 
 def _close_files(node_files: Sequence[NodeFiles]) -> None:

@@ -23,7 +23,6 @@ from paxos_engine.roles.history.machine import (
     dump_store,
     error_text,
 )
-from paxos_engine.roles.history.restore_check import Shrinkage, restore_machine
 from paxos_engine.roles.history.snapshot import MAX_SNAPSHOT_BYTES, Snapshot, SnapshotBody
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
@@ -75,8 +74,6 @@ class ReplicatedLog:
         self.applied_up_to = 0
         self.snapshot: Snapshot | None = None
         self.restore_error: StateMachineError | None = None  # why `install` last failed
-        self.restored_at = 0  # the instance of the last `install`
-        self.shrinkage: Shrinkage | None = None  # if the last `install` seems to have lost state
         self.size_error: StateMachineError | None = None  # set while the state is too large
         self._out_of_order: dict[int, Chosen] = {}
         self._highest = 0
@@ -209,14 +206,12 @@ class ReplicatedLog:
             return False
         machine = self._new_machine()
         try:
-            shrinkage = restore_machine(machine, snapshot.machine)
+            self._restore_machine(machine, snapshot)
             sessions = snapshot.sessions
         except Exception as error:
             self.restore_error = _machine_error("restore()", snapshot.applied, error)
             return False
         self.machine = machine
-        self.restored_at = snapshot.applied
-        self.shrinkage = shrinkage
         self._sessions = sessions
         self._digest = bytes.fromhex(snapshot.state)
         self.snapshot = snapshot
@@ -245,6 +240,9 @@ class ReplicatedLog:
         return self.tail.base
 
     # --- inside --------------------------------------------------------------------------
+
+    def _restore_machine(self, machine: StateMachine, snapshot: Snapshot) -> None:
+        machine.restore(snapshot.machine)
 
     def _dump_machine(self) -> bytes | bytearray:
         if type(self.machine) is KeyValueStore:

@@ -54,7 +54,7 @@ class StateMachine(Protocol):
     def restore(self, snapshot: bytes) -> None:
         """Replace the current state with one that `snapshot()` returned.
 
-        It must change `self`. Returning the state instead may count as refusing the snapshot.
+        It must change `self`. If it visibly has no effect, that counts as refusing the snapshot.
 
         If it refuses a stored snapshot, `Cluster.start` raises `StateMachineError`, and a leader
         that you recover is broken. If it refuses a peer's, the leader stays behind and asks again.
@@ -65,7 +65,7 @@ class StateMachine(Protocol):
 
 
 class StateMachineError(RuntimeError):
-    """A method of the state machine raised `__cause__`, or returned the wrong type."""
+    """The state machine raised `__cause__`, returned the wrong type, or got other results."""
 
 
 def error_text(error: BaseException) -> str:

@@ -1,0 +1,88 @@
+"""Tries the state machine on the history with which `init --from` seeds a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import ExitStack
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from paxos_engine.distributed.init.create import repeatable
+from paxos_engine.distributed.init.salvage import History
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.roles.history.machine import StateMachineError
+from paxos_engine.runtime.checked_log import CheckedLog, is_refusal
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.runtime.machine_check import MachineFactory, known_lineage
+from paxos_engine.storage.machine_record import (
+    KEY_VALUE_STORE,
+    belongs_to,
+    is_machine_of,
+    when_to_take_over,
+)
+from paxos_engine.storage.result_hash import ResultHash
+
+
+class Expectation(NamedTuple):
+    """What a machine must meet to continue a history.
+
+    Args:
+        machine: the name of the one that has made it; if that is empty, any will do.
+        results: what the old leaders have stored of their results.
+        accept_new_results: whether any state will do; see `ClusterConfig`.
+    """
+
+    machine: str
+    results: Sequence[ResultHash] = ()
+    accept_new_results: bool = False
+
+
+def try_machine(
+    spec: ClusterSpec, home: Path, history: History, expected: Expectation, remedy: str
+) -> ResultHash:
+    """Apply `history` as the new leaders will; return what they must find at their first start.
+
+    The machine's module is installed, or lies in `home`. `remedy` is advised if the machine raises.
+
+    Raises:
+        ConfigError: the machine cannot be made, fails on the history, or is not as `expected`.
+    """
+    store = NodeStore(spec, spec.leaders[0])  # before the module can call chdir
+    make = replace(spec, directory=home).load_machine()
+    if lineage := known_lineage(make):  # before any folder is made
+        _refuse_other_machine(expected.machine, spec.machine, lineage)
+    with ExitStack() as lock:
+        if spec.machine:  # the key-value store uses no files
+            with repeatable(spec.directory):
+                lock.enter_context(store)
+                store.make_data_dir()
+        machine = spec.make_first_machine(make)
+        _refuse_other_machine(expected.machine, spec.machine, machine.lineage)
+        try:
+            return _replay(machine, history, expected)
+        except StateMachineError as error:
+            raise ConfigError(str(error) if is_refusal(error) else f"{error}; {remedy}") from error
+
+
+def _replay(machine: MachineFactory, history: History, expected: Expectation) -> ResultHash:
+    results = () if expected.accept_new_results else expected.results
+    log = CheckedLog(machine)
+    log.how_to_accept = "add --accept-new-results"
+    log.trusts_restore = expected.accept_new_results
+    log.expect(results)
+    history.apply(log)
+    # Only results that were given bind the new leaders, which may run with other settings.
+    return max(results, default=ResultHash())._replace(trusted_snapshot=log.trusted_snapshot)
+
+
+def _refuse_other_machine(recorded: str, given: str, lineage: Sequence[str]) -> None:
+    # A cluster file may name a function, or a class that another module defines.
+    if is_machine_of(recorded, (given, *lineage)):
+        return
+    remedy = "leave out --machine" if recorded == KEY_VALUE_STORE else "give its class as --machine"
+    raise ConfigError(
+        f"the history {belongs_to(recorded, given)}: {remedy}. {when_to_take_over(recorded)}, add"
+        " --accept-other-machine"
+    )

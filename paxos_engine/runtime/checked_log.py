@@ -1,0 +1,97 @@
+"""A leader's log that refuses to go on from a lost state, or with other results than before."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import Final
+
+from paxos_engine.roles.effects import Role
+from paxos_engine.roles.events import Applied
+from paxos_engine.roles.history.log import ReplicatedLog
+from paxos_engine.roles.history.machine import KeyValueStore, StateMachine, StateMachineError
+from paxos_engine.roles.history.restore_check import restore_machine
+from paxos_engine.roles.history.snapshot import Snapshot
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.values import Value
+from paxos_engine.storage.result_hash import ResultHash
+
+HIDDEN_INPUTS: Final = "a clock, random numbers, the order of a set, or state that its copies share"
+"""Why a machine may give other results for the same commands."""
+
+
+class StateRefused(StateMachineError):
+    """The machine has raised no error, but its state is not the one that gave the answers."""
+
+
+def is_refusal(error: BaseException) -> bool:
+    """Return whether a `CheckedLog` has raised `error`, whose text then says what to do."""
+    return isinstance(error, StateRefused) or isinstance(error.__cause__, StateRefused)
+
+
+class CheckedLog(ReplicatedLog):
+    """Raises `StateRefused` at a `restore` without effect, and at an unexpected state hash.
+
+    Attributes:
+        how_to_accept: the step that accepts the state nevertheless, for the refusals.
+        trusts_restore: whether the user has taken that step.
+        trusted_snapshot: see `ResultHash`.
+        on_hash: told each instance that is applied or installed, and the state hash after it.
+    """
+
+    def __init__(self, machine: Callable[[], StateMachine] = KeyValueStore) -> None:
+        super().__init__(machine)
+        self.how_to_accept = ""
+        self.trusts_restore = False
+        self.trusted_snapshot = 0
+        self.on_hash: Callable[[int, bytes], None] = lambda instance, digest: None
+        self._expected: dict[int, set[bytes]] = {}
+
+    @property
+    def result_hash(self) -> ResultHash:
+        """What to store for the next start. It is wrong after an exception of the machine."""
+        return ResultHash(self.applied_up_to, self._digest, self.trusted_snapshot)
+
+    def expect(self, stored: Iterable[ResultHash]) -> None:
+        """Compare the results with `stored`, and with no others."""
+        self._expected = {}
+        for result in stored:
+            self._expected.setdefault(result.instance, set()).add(result.digest)
+            self.trusted_snapshot = max(self.trusted_snapshot, result.trusted_snapshot)
+
+    def install(self, snapshot: Snapshot) -> bool:
+        """Replace the state, and tell `on_hash`."""
+        if is_installed := super().install(snapshot):
+            self.on_hash(snapshot.applied, self._digest)
+        return is_installed
+
+    def _restore_machine(self, machine: StateMachine, snapshot: Snapshot) -> None:
+        shrinkage = restore_machine(machine, snapshot.machine)
+        if shrinkage is None or snapshot.applied <= self.trusted_snapshot:
+            return
+        if not self.trusts_restore:
+            raise StateRefused(
+                f"it had no effect on any existing attribute of {type(machine).__name__}, and the"
+                f" snapshot has shrunk from {shrinkage.stored:,} to {shrinkage.restored:,} bytes:"
+                " correct restore(), which must assign the state to self. If the state was empty"
+                " or is kept elsewhere, set self.restored to False in __init__() and to True in"
+                f" restore(), or accept this state: {self.how_to_accept}"
+            )
+        self.trusted_snapshot = snapshot.applied
+
+    def _apply(self, instance: int, value: Value) -> list[Applied]:
+        applied = super()._apply(instance, value)
+        if instance in self._expected and self._expected[instance] != {self._digest}:
+            raise StateRefused(
+                f"{type(self.machine).__name__} now gives other results than before for the"
+                f" commands up to instance {instance}. If apply() or a setting has changed, undo"
+                " that, and give new behaviour a new command. Other usual causes are a restore()"
+                f" that loses something, such as the order of a dict, or {HIDDEN_INPUTS}. To accept"
+                f" the new results, {self.how_to_accept}"
+            )
+        self.on_hash(instance, self._digest)
+        return applied
+
+
+def checked_log_of(role: Role) -> CheckedLog | None:
+    """Return the log of `role`, if that is a leader with a `CheckedLog`."""
+    return role.log if isinstance(role, PaxosLeader) and isinstance(role.log, CheckedLog) else None

@@ -1,0 +1,82 @@
+"""Keeps the hash of one leader's results from one start to the next."""
+
+from __future__ import annotations
+
+import logging
+
+from paxos_engine.roles.effects import Role
+from paxos_engine.runtime.checked_log import checked_log_of
+from paxos_engine.runtime.node import RunningNode
+from paxos_engine.storage.result_hash import ResultHash, ResultHashFile
+
+_log = logging.getLogger(__name__)
+
+
+class ResultKeeper:
+    """Tells a leader's log what to expect, and stores what it has applied.
+
+    A stored hash beyond the end of the log cannot be compared, and is dropped after the replay.
+
+    Args:
+        file: where to store the hash; None for nowhere.
+        accepts: whether the user accepts whatever state the machine arrives at.
+        how_to_accept: see `CheckedLog`.
+    """
+
+    def __init__(self, file: ResultHashFile | None, accepts: bool, how_to_accept: str) -> None:
+        self._file = file
+        self._accepts = accepts
+        self._how_to_accept = how_to_accept
+        self._stored = None if accepts or file is None else _read(file)
+        self._latest = self._stored
+        self._is_replaying = False
+        self._has_warned = False
+
+    def prepare(self, role: Role) -> None:
+        """Set up a new role's `CheckedLog`, if it has one, before the disk is replayed into it."""
+        if (log := checked_log_of(role)) is None:
+            return
+        log.how_to_accept = self._how_to_accept
+        log.trusts_restore = self._accepts
+        log.expect([] if self._stored is None else [self._stored])
+        self._is_replaying = True
+        self._latest = self._stored
+
+    def note(self, running: RunningNode) -> None:
+        """Note where a leader stands after its replay or a turn; store that if its disk has it."""
+        log = checked_log_of(running.role)
+        if log is None or running.node.status != "up":
+            return
+        if self._is_replaying:
+            self._is_replaying = False
+            log.expect([])
+        self._latest = log.result_hash
+        if not running.disk.pending:
+            self.store()
+
+    def store(self) -> None:
+        """Store what was noted last; call it once the disk is closed. A failure is logged, once."""
+        if self._file is None or self._latest is None or self._latest == self._stored:
+            return
+        self._stored = self._latest
+        try:
+            self._file.write(self._latest)
+        except FileNotFoundError:
+            pass  # the directory is gone, which `LogWatch` reports
+        except OSError as error:
+            if not self._has_warned:
+                self._has_warned = True
+                _warn(self._file, "written", error)
+
+
+def _read(file: ResultHashFile) -> ResultHash | None:
+    try:
+        return file.read()
+    except OSError as error:  # a failing disk must stop only its own node
+        _warn(file, "read", error)
+        return None
+
+
+def _warn(file: ResultHashFile, verb: str, error: OSError) -> None:
+    message = "%s cannot be %s, so a start may not notice other results: %s"
+    _log.warning(message, file.path, verb, error.strerror or error)

@@ -1,0 +1,121 @@
+"""`up`, `init --from` and `status` with a machine that gives other results than before."""
+
+import re
+
+import pytest
+
+from paxos_engine import connect
+from paxos_engine.distributed.spec import Options
+from paxos_engine.storage.result_hash import ResultHashFile
+from tests.distributed.commands import run, run_process
+from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+
+pytestmark = pytest.mark.slow
+
+TILL = """
+import os
+
+class Till:
+    def __init__(self):
+        self.total = 0
+
+    def apply(self, value):
+        self.total += {price} * (value == "sell")
+        return str(self.total)
+
+    def snapshot(self):
+        return str(self.total).encode()
+
+    def restore(self, snapshot):
+        self.total = int(snapshot)
+"""
+
+ACCEPT = "--accept-new-results"
+
+
+def new_shop(tmp_path, price, **options):
+    options = Options(**options)
+    cluster = LocalCluster(tmp_path / "c", machine="shop:Till", clients=1, options=options)
+    set_price(cluster, price)
+    return cluster
+
+
+def set_price(cluster, price):
+    (cluster.directory / "shop.py").write_text(TILL.format(price=price), encoding="utf-8")
+
+
+def submit(cluster, *values):
+    with connect(cluster.directory, TIMEOUT) as connection:
+        results = [connection.submit(value).result(TIMEOUT).result for value in values]
+    wait_for(lambda: cluster.status("L1").applied == cluster.status("L2").applied)
+    return results[-1]
+
+
+def refusal(*command):
+    refused = run_process(*command)
+    assert refused.returncode == 2
+    (line,) = refused.stderr.splitlines()
+    assert re.search(f"Till now gives other results.*order of a set.*{ACCEPT}$", line)
+
+
+def test_up_refuses_an_edit_until_it_is_accepted_and_then_the_next_one(tmp_path):
+    with new_shop(tmp_path, 10) as cluster:
+        assert submit(cluster, "sell", "sell", "sell") == "30"
+    set_price(cluster, 120)
+    refusal("up", cluster.directory)
+    try:
+        cluster.start(ACCEPT)
+        assert submit(cluster, "total") == "360"
+        set_price(cluster, 7)
+        restart = run("restart", cluster.directory, "L1", "L2")
+        assert (restart.exit_code, "other results" in restart.stderr) == (1, True)
+    finally:
+        cluster.stop()
+    set_price(cluster, 120)
+    with cluster:
+        assert submit(cluster, "total") == "360"
+
+
+def test_a_leader_that_was_killed_compares_its_results(tmp_path):
+    with new_shop(tmp_path, 10) as cluster:
+        submit(cluster, "sell")
+        file = ResultHashFile(cluster.spec.data_dir("L1"), cluster.spec.id)
+        wait_for(lambda: file.read().instance == cluster.status("L1").applied)
+        cluster.control("L1", "kill")
+    set_price(cluster, 120)
+    refusal("up", cluster.directory, "L1")
+
+
+@pytest.mark.parametrize("accepts", [False, True])
+def test_a_successor_needs_the_old_results_or_the_option(tmp_path, accepts):
+    with new_shop(tmp_path, 10) as cluster:
+        submit(cluster, "sell", "sell", "sell")
+    set_price(cluster, 120)
+    command = ["init", str(tmp_path / "new"), "--from", str(cluster.directory)]
+    refusal(*command)
+    assert not (cluster.directory / "retired").exists()
+    if accepts:
+        assert run_process(*command, ACCEPT).returncode == 0
+    else:
+        set_price(cluster, 10)
+        assert run_process(*command).returncode == 0
+        set_price(LocalCluster(tmp_path / "new"), 7)
+        refusal("up", tmp_path / "new")
+        set_price(LocalCluster(tmp_path / "new"), 10)
+    with LocalCluster(tmp_path / "new") as successor:
+        assert submit(successor, "total") == ("360" if accepts else "30")
+
+
+def test_status_fails_while_leaders_differ_and_its_advice_works(tmp_path):
+    with new_shop(tmp_path, "os.getpid()", snapshot_every=2) as cluster:
+        total = submit(cluster, "sell", "total", "total", "total")
+        status = run("status", cluster.directory)
+        assert (status.exit_code, ACCEPT in status.stderr) == (1, True)
+        assert run("status", cluster.directory, "--json").exit_code == 1
+    set_price(cluster, 10)
+    try:
+        cluster.start(ACCEPT)
+        assert submit(cluster, "total") == total
+        assert run("status", cluster.directory).exit_code == 0
+    finally:
+        cluster.stop()
