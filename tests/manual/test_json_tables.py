@@ -58,7 +58,8 @@ def test_the_kinds_of_warnings() -> None:
 def test_submit(cluster: Path) -> None:
     chosen = printed("submit", cluster, "-", stdin=b"incr n\n")
     refused = printed("submit", cluster, "-", stdin=b"set x " + b"y" * 70_000)
-    assert {*chosen, *refused} == documented("submit")
+    listed = printed("submit", cluster, "-", stdin=b"keys\n")
+    assert {*chosen, *refused, *listed} == documented("submit")
 
 
 def test_backup(cluster: Path, tmp_path: Path) -> None:
