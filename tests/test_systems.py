@@ -79,7 +79,7 @@ except OSError as error:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("most", "said"), [(1_024, "ok"), (64, "only 64 are allowed: raise the limit (ulimit -n)")]
+    ("most", "said"), [(1_024, "ordered"), (64, "only 64 are allowed: raise the limit (ulimit -n)")]
 )
 def test_a_large_cluster_raises_the_limit_of_open_files_if_it_can(most: int, said: str) -> None:
     code, output = run(LIMITED, str(most))
