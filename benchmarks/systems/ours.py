@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any
 
 from benchmarks.measuring.driver import Collector, OnReply, Submit, Window, closed_loop
 from paxos_engine import Cluster, ClusterConfig, Reply, relax_collector
-from paxos_engine.runtime.endings import without_unanswered_log
 
 if TYPE_CHECKING:
     from paxos_engine.distributed.client.connection import Connection
@@ -51,8 +50,7 @@ def running(setup: Setup) -> Iterator[Cluster]:
         with Cluster(ClusterConfig(**options)) as cluster:
             cluster.submit("first").result(TIMEOUT)
             yield cluster
-            with without_unanswered_log():  # a load leaves commands unanswered on purpose
-                cluster.stop(wait=False)
+            cluster.stop()  # or a baseline logs the commands that a load leaves unanswered
 
 
 def value_of(size: int) -> str:
