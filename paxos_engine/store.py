@@ -86,6 +86,7 @@ class Store:
         return list_keys(prefix, self._request)
 
     def _request(self, command: str) -> str:
+        self._cluster._check_wait()  # noqa: SLF001 - first, so that a refused call changes nothing
         future = self._cluster.submit(command)
         try:
             return future.result(self._timeout).result

@@ -155,8 +155,8 @@ class Assembly:
             self.past.set_yield_cpu(self.ui_priority.wait, self.ui_priority.is_user_active)
 
     def _start_all(self) -> None:
-        self.waits.on_start_or_stop()
         self.waits.loops.update(self.loops)
+        self.waits.on_start_or_stop()
         self.write_offs.begin()
         self.observers.start(self._runner)
         if self._journal_writer is not None:

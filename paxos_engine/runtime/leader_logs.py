@@ -8,8 +8,8 @@ import threading
 import time
 import weakref
 from collections.abc import Callable, Iterable
+from typing import Final
 
-from paxos_engine.caller import warn_caller
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.leader import PaxosLeader
@@ -22,6 +22,8 @@ from paxos_engine.runtime.subscription import (
     StateReached,
     Subscription,
 )
+
+_STOPPED: Final = ENDED.format("the cluster has stopped")
 
 
 class LeaderLogs:
@@ -81,6 +83,8 @@ class LeaderLogs:
         callback: Callable[[ChosenCommand | StateReached], None] | None,
     ) -> Subscription:
         """Create a subscription that follows the longest log; see `Subscription`."""
+        if self._closed:
+            raise RuntimeError(_STOPPED)
         subscription = Subscription(self._logs, from_instance)
         subscription._before_wait = self._before_wait
         try:
@@ -95,8 +99,8 @@ class LeaderLogs:
             self._starting.discard(subscription)
         if is_too_late:
             subscription.close()
-            warn_caller(ENDED.format("the cluster has stopped"))
-        elif self._make_error is not None:
+            raise RuntimeError(_STOPPED)
+        if self._make_error is not None:
             subscription._finish(self._make_error)
         return subscription
 

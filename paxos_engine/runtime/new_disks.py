@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import threading
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 
 from paxos_engine.node.node import Node
@@ -16,6 +16,7 @@ from paxos_engine.runtime.disks import Disks
 from paxos_engine.runtime.failures import Failures
 from paxos_engine.runtime.history_copies import HistoryCopies
 from paxos_engine.runtime.node import RunningNode
+from paxos_engine.runtime.waits import ReplyFuture
 from paxos_engine.runtime.writeoffs import WriteOffs
 from paxos_engine.storage.disk import DamagedLog
 
@@ -91,8 +92,8 @@ class NewDisks:
         if is_waiting and (last := self._copies.missing_without()):
             self._failures.history_lost(last)
 
-    def give(self, name: str) -> Future[None]:
-        """Start a node with a new disk; see `Cluster.new_disk`."""
+    def give(self, name: str, before_wait: Callable[[], None]) -> Future[None]:
+        """Start a node with a new disk; see `Cluster.new_disk` and `ReplyFuture`."""
         running = self._nodes[name]
         with self._lock:
             self._check_give(name)
@@ -100,7 +101,7 @@ class NewDisks:
             number = self._disks.reserve_number(name, above=highest)
             disk = self._disks.set_aside(name) if running.status == "broken" else None
             self._joining[name] = number
-            admitted: Future[None] = Future()
+            admitted: Future[None] = ReplyFuture(before_wait)
             self._awaited[name] = admitted
             admitted.set_running_or_notify_cancel()  # a new disk cannot be taken back
             self._failures.node_joining(name)

@@ -8,10 +8,9 @@ import time
 import weakref
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import Final
+from typing import Final, TypeVar
 
 from paxos_engine.caller import call_site, check_callback
-from paxos_engine.roles.messages import Reply
 from paxos_engine.runner import HAS_THREADS
 from paxos_engine.runtime.interrupts import call_interruptibly
 from paxos_engine.runtime.loop import NodeLoop
@@ -29,11 +28,13 @@ REMINDER_SECONDS: Final = 2.0
 START_SECONDS: Final = 1.0
 """How long a blocked caller gives another thread to call `start`, before it gets an error."""
 
+T = TypeVar("T")
+
 _log = logging.getLogger(__name__)
 
 
-class ReplyFuture(Future[Reply]):
-    """The future of a command.
+class ReplyFuture(Future[T]):
+    """The future of a command, or of a new disk's admission.
 
     Args:
         before_wait: called by a thread that is about to wait for the reply, and may refuse that.
@@ -43,7 +44,7 @@ class ReplyFuture(Future[Reply]):
         super().__init__()
         self._before_wait = before_wait
 
-    def result(self, timeout: float | None = None) -> Reply:
+    def result(self, timeout: float | None = None) -> T:
         """Return the reply, as any future does."""
         call_interruptibly(self._condition, self._announce_wait, timeout)
         return call_interruptibly(self._condition, super().result, timeout)
@@ -53,7 +54,7 @@ class ReplyFuture(Future[Reply]):
         call_interruptibly(self._condition, self._announce_wait, timeout)
         return call_interruptibly(self._condition, super().exception, timeout)
 
-    def add_done_callback(self, fn: Callable[[Future[Reply]], object]) -> None:
+    def add_done_callback(self, fn: Callable[[Future[T]], object]) -> None:
         """Call `fn` with this future once it is done. Raises TypeError if `fn` is async."""
         check_callback("the callback", fn)
         super().add_done_callback(fn)
@@ -63,7 +64,7 @@ class ReplyFuture(Future[Reply]):
             self._before_wait()
 
 
-def warn_on_thread(callback_thread: weakref.ref[threading.Thread]) -> None:
+def refuse_on_thread(callback_thread: weakref.ref[threading.Thread]) -> None:
     """Raise RuntimeError on the thread that runs the callbacks, which must not wait."""
     if threading.current_thread() is callback_thread():
         raise RuntimeError(IN_CALLBACK)
@@ -116,7 +117,7 @@ class WaitGuard:
         else:
             self._remind("this call")
 
-    def warn_unless_started(self) -> None:
+    def refuse_unless_started(self) -> None:
         """Raise RuntimeError if the caller should have started the cluster first."""
         if self._awaits_start and self._holds_up_start():
             self._await_start()

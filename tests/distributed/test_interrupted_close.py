@@ -20,11 +20,18 @@ from tests.runtime.interrupting import (
     result_in_time,
 )
 
-pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
+
+def subscribe_unless_closed(program):
+    try:
+        program.connection.subscribe(id).close()
+    except RuntimeError as error:
+        if "the connection is closed" not in str(error):
+            raise
+
 
 CALLS = {
     "submit": lambda it: it.futures.append(it.connection.submit("incr n")),
-    "subscribe": lambda it: it.connection.subscribe(id).close(),
+    "subscribe": subscribe_unless_closed,
     "get": lambda it: it.subscription.get(0.001),
     "close": lambda it: it.connection.close(),
 }

@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from functools import partial
 from threading import Thread
 
+from paxos_engine.runtime import leader_logs
 from tests.runtime.driving import WAIT_TIMEOUT
 
 HANDLER_ERRORS = (
@@ -106,3 +107,14 @@ def interrupt_each_step_of_submit(submit, client, error=None):
         assert client.submit(f"get {key}-{step}").result().result in ("1", "(none)")
     assert step > 5
     assert client.submit(f"get {key}").result(WAIT_TIMEOUT).result == str(2 * step)
+
+
+def stop_as_subscribe_begins(monkeypatch, cluster) -> None:
+    """Let another thread stop `cluster` just after `subscribe` has found it running."""
+    make = leader_logs.Subscription
+
+    def stop_and_make(*arguments):
+        result_in_time(cluster.stop)
+        return make(*arguments)
+
+    monkeypatch.setattr(leader_logs, "Subscription", stop_and_make)

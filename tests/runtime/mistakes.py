@@ -2,21 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Iterator
-from pathlib import Path
-
-import pytest
-
-
-@contextlib.contextmanager
-def warns_once(pattern: str) -> Iterator[None]:
-    """Expect one warning, at a line of the tests and not of the engine."""
-    with pytest.warns(RuntimeWarning, match=pattern) as warned:
-        yield
-    (warning,) = warned
-    assert Path(warning.filename).is_relative_to(Path(__file__).parents[1])
-
 
 class Total:
     """A machine that adds up numbers. The key-value store could read its snapshots."""

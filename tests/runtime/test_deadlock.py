@@ -19,9 +19,14 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown
 from paxos_engine.runtime import deadlock, lifecycle, submissions
 from tests.runtime.driving import WAIT_TIMEOUT, until
-from tests.runtime.interrupting import at_each_line, interrupted_at, result_in_time
+from tests.runtime.interrupting import (
+    at_each_line,
+    interrupted_at,
+    result_in_time,
+    stop_as_subscribe_begins,
+)
 
-pytestmark = [pytest.mark.real_time, pytest.mark.filterwarnings("ignore::RuntimeWarning")]
+pytestmark = pytest.mark.real_time
 
 FAST = {"election_timeout": 0.1, "heartbeat_every": 0.02}
 
@@ -328,14 +333,16 @@ def test_a_subscriber_that_joins_one_caller_of_stop_is_awaited_by_the_next(timeo
     assert len(subscriber.commands) == 2
 
 
-def test_a_second_stop_does_not_wait_for_a_subscriber_that_came_too_late():
+def test_a_second_stop_does_not_wait_for_a_subscriber_that_came_too_late(monkeypatch):
     may_end = threading.Event()
     is_calling = threading.Event()
-    with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
-        cluster.submit("incr n").result(WAIT_TIMEOUT)
+    cluster = Cluster(ClusterConfig(1, 1, **FAST)).start()
+    cluster.submit("incr n").result(WAIT_TIMEOUT)
+    stop_as_subscribe_begins(monkeypatch, cluster)
 
     def subscribe_late():
-        with at_each_line(lambda place: is_calling.wait(0.002)):  # the callback starts first
+        callback_first = at_each_line(lambda place: is_calling.wait(0.002))
+        with pytest.raises(RuntimeError, match="has stopped"), callback_first:
             cluster.subscribe(lambda command: (is_calling.set(), may_end.wait()))
 
     late = threading.Thread(target=subscribe_late, daemon=True)

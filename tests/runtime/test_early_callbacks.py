@@ -15,7 +15,7 @@ from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.runtime import leader_logs, lifecycle
 from paxos_engine.runtime.subscription import Subscription
 from tests.runtime.driving import WAIT_TIMEOUT, until
-from tests.runtime.interrupting import at_each_line, result_in_time
+from tests.runtime.interrupting import at_each_line, result_in_time, stop_as_subscribe_begins
 from tests.skips import needs_gevent
 
 pytestmark = [pytest.mark.real_time, pytest.mark.filterwarnings("error::RuntimeWarning")]
@@ -149,16 +149,16 @@ def test_stop_returns_although_subscribe_waits_for_it(monkeypatch, waiting_threa
     after_callback_start(monkeypatch, wait_for_the_end)
     with cluster_with_history() as cluster:
         subscriber = Subscriber(cluster)
-        with pytest.warns(RuntimeWarning, match="the cluster has stopped"):
+        with pytest.raises(RuntimeError, match="the cluster has stopped"):
             cluster.subscribe(subscriber)
     assert "paxos-subscription" not in waiting_threads
 
 
 @pytest.mark.usefixtures("_endless_patience")
-def test_no_other_thread_waits_for_subscribe_and_a_late_subscriber_is_warned(monkeypatch):
+def test_no_other_thread_waits_for_subscribe_and_a_late_subscriber_is_refused(monkeypatch):
     with cluster_with_history() as cluster:
         after_callback_start(monkeypatch, lambda: result_in_time(cluster.stop))
-        with pytest.warns(RuntimeWarning, match="the cluster has stopped"):
+        with pytest.raises(RuntimeError, match="the cluster has stopped"):
             cluster.subscribe(id)
 
 
@@ -167,8 +167,9 @@ def test_stop_does_not_wait_for_subscribe_once_the_cluster_is_stopping(monkeypat
     after_callback_start(monkeypatch, lambda: result_in_time(subscriber.has_returned.wait))
     with cluster_with_history() as cluster:
         subscriber = Subscriber(cluster)
-    with pytest.warns(RuntimeWarning, match="the cluster has stopped"):
-        cluster.subscribe(subscriber)
+        stop_as_subscribe_begins(monkeypatch, cluster)
+        with pytest.raises(RuntimeError, match="the cluster has stopped"):
+            cluster.subscribe(subscriber)
 
 
 @pytest.mark.usefixtures("_endless_patience")
@@ -181,7 +182,7 @@ def test_a_signal_handlers_stop_ends_the_wait_and_the_remaining_commands_follow(
     with cluster_with_history() as cluster:
         subscriber = Subscriber(cluster)
         monkeypatch.setattr(Subscription, "_set_present", stop_in_handler)  # it is registered then
-        with pytest.warns(RuntimeWarning, match="the cluster has stopped"):
+        with pytest.raises(RuntimeError, match="the cluster has stopped"):
             result_in_time(cluster.subscribe, subscriber)
     assert subscriber.values == HISTORY
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import queue
 import re
 import subprocess
 import sys
@@ -17,6 +18,7 @@ from paxos_engine import (
     ConfigError,
     FaultPlan,
     StateMachine,
+    Store,
     Subscription,
     TraceLevel,
     connect,
@@ -29,7 +31,7 @@ from paxos_tui.errorlog import deferred_log
 from tests.distributed.harness import LocalCluster
 from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, submit_all, until
 from tests.runtime.fake_violations import choose_twice
-from tests.runtime.mistakes import Total, warns_once
+from tests.runtime.mistakes import Total
 
 
 @pytest.fixture
@@ -51,6 +53,7 @@ async def next_item(subscription):
         lambda cluster: cluster.submit("x").exception(WAIT_TIMEOUT),
         lambda cluster: cluster.subscribe().get(WAIT_TIMEOUT),
         lambda cluster: cluster.status("L1"),
+        lambda cluster: Store(cluster).get("x"),
     ],
 )
 def test_relying_on_a_cluster_that_was_not_started_is_refused(unstarted, wait, monkeypatch):
@@ -114,6 +117,17 @@ def test_submitting_and_subscribing_before_the_start_is_no_mistake(unstarted, ca
     assert "paxos-reminder" not in [thread.name for thread in threading.enumerate()]
 
 
+def wait_for_a_new_disk(cluster):
+    cluster.wipe("A1")
+    cluster.pause("A2")
+    cluster.pause("A3")  # so the admission cannot be quicker than the wait
+    try:
+        cluster.new_disk("A1").result(WAIT_TIMEOUT)
+    finally:
+        cluster.recover("A2")
+        cluster.recover("A3")
+
+
 def in_callback(client, call):
     """Return what `call` returns in the callback of a command, or raise what it raises there."""
     outcome = Future()
@@ -136,6 +150,8 @@ def in_callback(client, call):
         lambda cluster: cluster.submit("y").result(WAIT_TIMEOUT),
         lambda cluster: cluster.submit("y").exception(WAIT_TIMEOUT),
         lambda cluster: cluster.subscribe(from_instance=100).get(WAIT_TIMEOUT),
+        lambda cluster: Store(cluster).incr("n"),
+        wait_for_a_new_disk,
     ],
 )
 def test_a_callback_may_not_wait(wait, threads):
@@ -143,6 +159,26 @@ def test_a_callback_may_not_wait(wait, threads):
         with pytest.raises(RuntimeError, match="a callback cannot wait"):
             in_callback(cluster, lambda: wait(cluster))
         assert cluster.submit("incr n").result(WAIT_TIMEOUT).result == "1"
+
+
+@pytest.mark.real_time
+def test_a_callback_may_read_what_needs_no_wait():
+    with Cluster() as cluster:
+        history = cluster.subscribe()
+        answered = cluster.submit("first")
+        answered.result(WAIT_TIMEOUT)
+        assert in_callback(cluster, history.get).value == "first"
+        assert in_callback(cluster, answered.result).result == "ordered"
+
+
+@pytest.mark.real_time
+def test_a_subscriber_may_wait_for_an_answer():
+    counts = queue.Queue()
+    with Cluster() as cluster:
+        store = Store(cluster)
+        cluster.subscribe(lambda item: item.value == "x" and counts.put(store.incr("n")))
+        cluster.submit("x")
+        assert counts.get(timeout=WAIT_TIMEOUT) == 1
 
 
 async def restore_later(self, snapshot):
@@ -212,25 +248,15 @@ def test_a_fault_for_a_node_that_does_not_exist_changes_nothing(call, problem):
         (lambda c: c.submit_then("x", AsyncHandler()), TypeError, "told is async"),
         (lambda c: c.subscribe("now"), TypeError, "callback is 'now'"),
         (lambda c: c.subscribe(restore_later), TypeError, "callback is async"),
+        (lambda c: c.subscribe(from_instance=1.5), TypeError, "give a whole number"),
+        (lambda c: c.subscribe(print).get(0), RuntimeError, "has a callback"),
+        (lambda c: (c.stop(), c.subscribe()), RuntimeError, "the cluster has stopped"),
+        (lambda c: setattr(c, "faults", FaultPlan()), AttributeError, "keep their own plan"),
+        (lambda c: c.forgets("A1", "powercut"), ValueError, "no crash 'powercut'"),
     ],
 )
 def test_a_call_that_would_miss_its_aim_is_refused(call, error, problem):
     with new_cluster() as cluster, pytest.raises(error, match=problem):
-        call(cluster)
-
-
-@pytest.mark.parametrize(
-    ("call", "warning"),
-    [
-        (lambda c: setattr(c, "faults", FaultPlan()), "keep their own plan"),
-        (lambda c: c.forgets("A1", "powercut"), "no crash 'powercut'"),
-        (lambda c: c.subscribe(from_instance=1.5), "give a whole number"),
-        (lambda c: c.subscribe(print).get(0), "has a callback"),
-        (lambda c: (c.stop(), c.subscribe()), "the cluster has stopped"),
-    ],
-)
-def test_a_call_that_misses_its_aim_is_warned_of(call, warning):
-    with new_cluster() as cluster, warns_once(warning):
         call(cluster)
 
 
@@ -317,12 +343,13 @@ def test_a_violation_is_logged_once_with_its_explanation(caplog):
             return str(len(self.values))
 
     with new_cluster(ClusterConfig(machine=Shared)) as cluster:
-        for value in "abcd":
-            cluster.submit(value).result()
-        until(lambda: cluster.applied("L1")[0] == cluster.applied("L2")[0])
+        cluster.submit("a").exception()
+        until(lambda: cluster.failures)
     assert cluster.explanation
     logged = ("paxos_engine.safety", logging.ERROR, "\n".join(cluster.explanation))
-    assert caplog.record_tuples == [logged]
+    (failure,) = (record for record in caplog.record_tuples if record != logged)
+    assert "got other results" in failure[2]
+    assert caplog.record_tuples.count(logged) == 1
 
 
 def test_the_console_and_run_do_not_repeat_a_violation(capsys):
@@ -343,7 +370,7 @@ class Orders:
 
 with Cluster(ClusterConfig(machine=Orders)) as cluster:
     while cluster.violation is None:
-        cluster.submit("tea").result(60)
+        cluster.submit("tea").exception(60)
 print(*cluster.explanation, sep="\\n")
 """
 
@@ -353,7 +380,8 @@ print(*cluster.explanation, sep="\\n")
 def test_a_program_without_logging_shows_a_violation():
     command = [sys.executable, "-c", RANDOM_MACHINE]
     done = subprocess.run(command, capture_output=True, text=True, check=True, timeout=120)
-    assert done.stderr == done.stdout != ""
+    assert done.stdout.startswith("Violated")
+    assert done.stderr.count(done.stdout) == 1
 
 
 def test_a_cluster_of_processes_refuses_the_same_machines(tmp_path, monkeypatch):
@@ -374,7 +402,12 @@ def test_a_connection_names_the_same_mistakes(tmp_path):
             with pytest.raises(RuntimeError, match="a callback cannot wait"):
                 in_callback(connection, lambda: connection.submit("y").result(WAIT_TIMEOUT))
             assert history.get(WAIT_TIMEOUT).value == "x"
+            with pytest.raises(RuntimeError, match="a callback cannot wait"):
+                in_callback(connection, lambda: Store(connection).incr("n"))
+            assert Store(connection).incr("n") == 1
+            with pytest.raises(TypeError, match="callback is async"):
+                connection.subscribe(next_item)
             with pytest.raises(TypeError, match="told is None"):
                 connection.submit_then("z", None)
-        with warns_once("the connection is closed"):
+        with pytest.raises(RuntimeError, match="the connection is closed"):
             connection.subscribe()

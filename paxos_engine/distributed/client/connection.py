@@ -11,9 +11,9 @@ import weakref
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
-from paxos_engine.caller import check_callback, user_path, warn_caller
+from paxos_engine.caller import check_callback, user_path
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.endings import BLOCK_ENDS, is_normal_exit
 from paxos_engine.runtime.failures import OutcomeUnknown
@@ -32,6 +32,8 @@ if TYPE_CHECKING:
     from paxos_engine.distributed.client.remote_subscription import RemoteSubscription
     from paxos_engine.distributed.keys import ClusterKey
     from paxos_engine.distributed.spec import ClusterSpec
+
+_CLOSED: Final = ENDED.format("the connection is closed")
 
 _log = logging.getLogger(__name__)
 
@@ -111,7 +113,7 @@ class Connection:
         The command takes effect once. A takeover, or the planned restart of a client node, only
         delays it. Without a quorum of acceptors it waits; a new command is then not sent yet, so
         it can be cancelled. Order and cancelling are as for `Cluster.submit`. Callbacks of the
-        future run on the connection's thread, and must not wait for an answer.
+        future run on the connection's thread, where a wait for an answer raises RuntimeError.
 
         The future raises `OutcomeUnknown` if the client node that took the command dies, is silent
         for 5 seconds, or is cut off for `timeout` seconds. The command is not sent again, and later
@@ -142,6 +144,11 @@ class Connection:
     def _submit(self, value: str | bytes, told: OutcomeCallback) -> None:
         self._submitter.submit(value, callback_for_store(value, told) if self.has_store else told)
 
+    def _check_wait(self) -> None:
+        """Raise RuntimeError if the calling thread would wait for a reply in vain."""
+        self._reopen_after_fork()
+        self._submitter.before_wait()
+
     @property
     def unanswered(self) -> int:
         """How many commands of this connection have no outcome yet."""
@@ -166,6 +173,8 @@ class Connection:
         from paxos_engine.distributed.client.remote_subscription import RemoteSubscription
 
         self._reopen_after_fork()
+        if self._closed:
+            raise RuntimeError(_CLOSED)
         subscription = RemoteSubscription(
             self._spec,
             self._key,
@@ -179,7 +188,7 @@ class Connection:
             self._subscriptions.add(subscription)
         if self._closed:
             subscription.close()
-            warn_caller(ENDED.format("the connection is closed"))
+            raise RuntimeError(_CLOSED)
         subscription.wait_for_start(self._timeout)
         return subscription
 
