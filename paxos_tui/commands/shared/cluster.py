@@ -15,7 +15,6 @@ from paxos_engine import ClusterConfig, ConfigError, RecorderError, StorageError
 from paxos_engine.runner import THREADS, Runner
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import refuse_overwriting
-from paxos_tui.live_cluster import stop_at_once
 from paxos_tui.signals import handle_signals
 
 if TYPE_CHECKING:
@@ -76,6 +75,8 @@ def quorum_notice(config: ClusterConfig) -> str:
 @contextlib.contextmanager
 def stopping(cluster: Cluster) -> Iterator[None]:
     """Stop the cluster when the context exits, also on Ctrl-C, SIGTERM or SIGHUP."""
+    from paxos_tui.live_cluster import stop_at_once
+
     with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
         try:
             yield
