@@ -8,6 +8,7 @@ import sys
 import warnings
 from collections.abc import Callable
 from pathlib import Path
+from types import FunctionType, MethodType
 from typing import Final, NamedTuple
 
 _PASSED_OVER: Final = ("paxos_engine", "contextlib", "dataclasses")
@@ -39,6 +40,9 @@ def warn_caller(message: str) -> None:
 
 def check_callback(name: str, callback: object) -> None:
     """Raise TypeError if calling `callback`, the argument `name`, cannot run the user's code."""
+    function = callback.__func__ if type(callback) is MethodType else callback
+    if type(function) is FunctionType and not function.__code__.co_flags & inspect.CO_COROUTINE:
+        return  # `submit_then` checks for each command, and `inspect` is slow
     if not callable(callback):
         raise TypeError(f"{name} is {callback!r:.60}, which cannot be called: give a function")
     call = type(callback).__call__
