@@ -31,6 +31,7 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.recording import forms
+from paxos_engine.trace.recording.exact_json import WrittenFloat
 from paxos_engine.trace.recording.json_schema import decode_usual
 from paxos_engine.trace.recording.released_text import translate
 
@@ -41,7 +42,7 @@ def _reject_constant(word: str) -> Any:
     raise ValueError(f"{word} is not JSON")
 
 
-_DECODE: Final = json.JSONDecoder(parse_constant=_reject_constant).decode
+_DECODE: Final = json.JSONDecoder(parse_constant=_reject_constant, parse_float=WrittenFloat).decode
 
 TIME_DECIMALS: Final = 6
 """Decimal places of the timestamp `t` in a file (microsecond precision)."""
@@ -298,7 +299,7 @@ def _coder(hint: Any) -> tuple[Coder, Coder]:
     elif origin is tuple:
         return _fixed_tuple([_coder(argument) for argument in arguments])
     elif origin is dict:
-        return _identity, _object
+        return _identity, _with_ordinary_floats
     raise TypeError(f"a trace file has no form for {hint}")
 
 
@@ -340,6 +341,11 @@ _list: Final = _exact_type(list, "list")
 _object: Final = _exact_type(dict, "object")
 
 
+def _with_ordinary_floats(raw: Any) -> Any:
+    """Return an object without any `WrittenFloat`, which msgspec could not encode."""
+    return json.loads(json.dumps(_object(raw)))
+
+
 def _integer(raw: Any) -> int:
     if type(raw) is not int or not -(2**63) <= raw < 2**63:  # checks keep them in 64 bits
         raise TraceFormatError(f"{raw!r:.60} is not an integer of 64 bits")
@@ -347,7 +353,7 @@ def _integer(raw: Any) -> int:
 
 
 def _seconds(raw: Any) -> float:
-    if type(raw) is float or (type(raw) is int and abs(raw) < 2**53):
+    if isinstance(raw, float) or (type(raw) is int and abs(raw) < 2**53):
         return float(raw)
     raise TraceFormatError(f"{raw!r:.60} is not a number of seconds")
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import re
 from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Any, Final
 
+from paxos_engine.trace.recording.exact_json import canonical_json
 from paxos_engine.trace.recording.forms import other_spelling
 
 _SEVERITIES: Final = frozenset({
@@ -38,8 +38,6 @@ MESSAGE_DEFAULTS: Final[dict[str, dict[str, Any]]] = {
     "accept": {"chosen_up_to": 0},
 }
 """The same by kind of message. A `cursor` may be left out too, and is then `first`."""
-
-_encode_sorted: Final = json.JSONEncoder(sort_keys=True, ensure_ascii=False).encode
 
 _ENTRY_KEY: Final = re.compile(rb"""["'](event|seq)\\?["']\s*:""", re.IGNORECASE)
 
@@ -114,7 +112,7 @@ def _first_instance(raw: dict[str, Any]) -> int:
 def _parse_time(raw: Any) -> Any:
     if type(raw) is int and 0 < raw < 2**64:  # nanoseconds are too large for `from_json`
         return in_seconds(raw)
-    if type(raw) is float and abs(raw) >= 2**64:
+    if isinstance(raw, float) and abs(raw) >= 2**64:
         return repr(raw)  # to be refused: differences of such times may overflow
     if type(raw) is str:
         with suppress(ValueError):
@@ -148,16 +146,3 @@ def _as_text(raw: Any) -> Any:
     if type(raw) is str or (type(raw) is dict and "base64" in raw):
         return raw
     return canonical_json(raw)
-
-
-def canonical_json(raw: Any) -> str:
-    """Return the same JSON text for equal values, whatever the order of their keys."""
-    text = _encode_sorted(raw)
-    may_have_floats = "." in text or "e+" in text
-    return _encode_sorted(json.loads(text, parse_float=_plain_number)) if may_have_floats else text
-
-
-def _plain_number(text: str) -> float:
-    """Parse 1.0 as 1, because some languages cannot tell them apart."""
-    number = float(text)
-    return int(number) if number.is_integer() else number

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import Final
 
+from paxos_engine.trace.recording.exact_json import WrittenFloat, canonical_json
 from paxos_engine.trace.recording.forms import quoted
 from paxos_engine.trace.recording.plain.lines import BallotParts, PlainLine, PlainLocation
 
@@ -26,6 +27,7 @@ class BallotOrder:
         self._shape: list[bool] = []
         self._names: dict[str, PlainLocation] = {}
         self._texts: dict[str, tuple[BallotParts, PlainLocation]] = {}
+        self._decimals: dict[float, WrittenFloat] = {}  # the first that is rounded to each float
 
     def fits(self, ballot: BallotParts) -> bool:
         """Return whether a ballot can be compared with the first one."""
@@ -47,6 +49,10 @@ class BallotOrder:
                 self._names.setdefault(part, place)
         if type(written) is str and _has_compound_rank(written, line.ballot):
             self._texts.setdefault(written, (line.ballot, place))
+        for part in written if type(written) is list else (written,):
+            if type(part) is WrittenFloat and self._is_rounded_to_another(part):
+                problem = f"{part.text:.60} has too many decimals to tell it from another ballot"
+                return f"{problem}: write whole numbers, as in [3, 10]"
         return ""
 
     def doubts(self) -> Iterator[tuple[PlainLocation, str]]:
@@ -57,6 +63,10 @@ class BallotOrder:
         for low, high in self._unclear_texts():
             problem = f"it is unclear whether the ballot {quoted(low)} is above {quoted(high)}"
             yield self._texts[low][1], f"{problem}: write a list of numbers, as in [3, 10]"
+
+    def _is_rounded_to_another(self, part: WrittenFloat) -> bool:
+        first = self._decimals.setdefault(part, part)
+        return first.text != part.text and canonical_json(first) != canonical_json(part)
 
     def _unclear_names(self) -> Iterator[tuple[str, str]]:
         """Yield names that differ only in their numbers, and whose text sorts the other way."""

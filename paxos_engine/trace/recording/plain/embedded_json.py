@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import json
 import re
-from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
 import msgspec
+
+from paxos_engine.trace.recording.exact_json import WrittenFloat
 
 UNREADABLE: Final = "\N{REPLACEMENT CHARACTER}"
 """What stands in an object for a byte that is not UTF-8."""
 
 OBJECT_START: Final = re.compile(r'\{\s*"')
-_DECODER: Final = json.JSONDecoder()
+DECODER: Final = json.JSONDecoder(parse_float=WrittenFloat)
+_decode_usual: Final = msgspec.json.Decoder(float_hook=WrittenFloat).decode
 
 
 class Embedded(NamedTuple):
@@ -37,8 +39,10 @@ def embedded_objects(line: bytes) -> Embedded:
     start = line.find(b"{")
     if start < 0:
         return Embedded([])
-    with suppress(ValueError, RecursionError):  # the usual line is much faster this way
-        return Embedded([_with_lower_keys(msgspec.json.decode(line[start:]))])
+    try:  # the usual line is much faster this way
+        return Embedded([_with_lower_keys(_decode_usual(line[start:]))])
+    except (ValueError, RecursionError):
+        pass
     try:
         return _scan(line.decode())
     except UnicodeDecodeError as error:
@@ -52,7 +56,7 @@ def _scan(text: str) -> Embedded:
     end = 0
     while start := OBJECT_START.search(text, end):
         try:
-            raw, end = _DECODER.raw_decode(text, start.start())
+            raw, end = DECODER.raw_decode(text, start.start())
         except json.JSONDecodeError as error:
             if error.msg.startswith("Unterminated") or "}" not in text[error.pos :]:
                 return Embedded(objects, "the object is not closed", is_cut=True)

@@ -19,6 +19,7 @@ from functools import lru_cache
 from itertools import islice
 from typing import Any, Final, NamedTuple, TypeAlias
 
+from paxos_engine.trace.recording.exact_json import canonical_json
 from paxos_engine.trace.recording.files import DamagedFile
 from paxos_engine.trace.recording.forms import MAX_NAME_LENGTH, Form, intended_name, quoted, synonym
 from paxos_engine.trace.recording.json_codec import (
@@ -27,7 +28,6 @@ from paxos_engine.trace.recording.json_codec import (
     TraceFormatError,
 )
 from paxos_engine.trace.recording.line_decoder import place_text
-from paxos_engine.trace.recording.loggers import canonical_json
 from paxos_engine.trace.recording.plain.embedded_json import UNREADABLE, Embedded, embedded_objects
 
 BallotParts: TypeAlias = tuple[int | float | str, ...]
@@ -356,9 +356,9 @@ def _node(raw: Any) -> str:
 def _instance(raw: Any) -> int | None:
     if raw is None or type(raw) is int:
         return raw
-    is_whole = type(raw) is float and raw.is_integer()
-    if is_whole or (type(raw) is str and _INTEGER.fullmatch(raw)):
-        return int(raw)
+    text = canonical_json(raw) if isinstance(raw, float) else raw
+    if type(text) is str and _INTEGER.fullmatch(text):
+        return int(text)
     raise ValueError
 
 
@@ -386,16 +386,16 @@ def _part(text: str) -> int | str:
 
 
 def _number(raw: Any) -> int | float:
-    if type(raw) is int or (type(raw) is float and math.isfinite(raw)):
+    if type(raw) is int:
         return raw
+    if isinstance(raw, float) and math.isfinite(raw):
+        return float(raw)
     raise ValueError
 
 
 def _value(raw: Any) -> str:
     if type(raw) is int:
         return str(raw)
-    if type(raw) is str:
-        return json.dumps(raw, ensure_ascii=False)
     text = canonical_json(raw)
     if "NaN" in text or "Infinity" in text:
         try:

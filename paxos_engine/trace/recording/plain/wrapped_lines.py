@@ -8,10 +8,11 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
+from paxos_engine.trace.recording.exact_json import canonical_json
 from paxos_engine.trace.recording.files import DamagedFile
 from paxos_engine.trace.recording.forms import quoted
 from paxos_engine.trace.recording.line_decoder import place_text
-from paxos_engine.trace.recording.plain.embedded_json import OBJECT_START, embedded_objects
+from paxos_engine.trace.recording.plain.embedded_json import DECODER, OBJECT_START, embedded_objects
 from paxos_engine.trace.recording.plain.lines import (
     EVENTS,
     LAYOUT_ADVICE,
@@ -36,7 +37,6 @@ _ADDRESS_KEY: Final = re.compile(
     r'"((?i:from|to|src|source|dst|dest|destination|sender|receiver|recipient|peer|remote)'
     r'(?:[A-Z_.-]\w*)?)": (?!\{"(file|function)")'  # a logger's `source` may be a place in the code
 )
-_DECODER: Final = json.JSONDecoder()
 
 _TEXT_AROUND: Final = (
     "{text} stands {side} the object that wraps the event. Remove that text, or log flat JSON"
@@ -116,7 +116,7 @@ def unwrap(line: bytes, wrapper: str) -> Unwrapped:
     try:
         record, refusal = _read_record(line)
         content = (record[parent] if parent else record).pop(key)
-        text = content if type(content) is str else json.dumps(content, ensure_ascii=False)
+        text = content if type(content) is str else canonical_json(content)
         inner = text.encode(errors="surrogateescape") + b"\n"
         inside = [content]
         if parent == "record":  # loguru repeats its fields in these two
@@ -148,7 +148,7 @@ def _read_record(line: bytes) -> tuple[dict[str, Any], str]:
     text = line.decode(errors="surrogateescape").removeprefix("\N{BOM}").strip(" \t\r\n")
     opening = OBJECT_START.search(text)
     start = opening.start() if opening else 0
-    record, end = _DECODER.raw_decode(text, start)
+    record, end = DECODER.raw_decode(text, start)
     if start > 0:
         return record, _TEXT_AROUND.format(text=quoted(text[:start]), side="before")
     if end < len(text):
