@@ -170,6 +170,9 @@ def main(runner: Runner = THREADS) -> None:
             sys.exit(code)
     except click.ClickException as error:
         fail(simplify_message(error.format_message()))
+    except MemoryError as error:
+        error.__traceback__ = None  # its frames hold the memory that the message needs
+        fail("out of memory")
     except (click.Abort, KeyboardInterrupt):
         click.echo("paxos-tui: stopped", err=True)
         sys.exit(130)

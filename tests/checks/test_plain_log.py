@@ -247,6 +247,14 @@ def test_values_are_compared_as_json(one, other, verdict):
     assert judged_plain(accepted("a", 1, one) + accepted("b", 1, other)).verdict == verdict
 
 
+def test_a_line_over_the_limit_is_named_and_never_decoded_whole(monkeypatch):
+    monkeypatch.setattr("paxos_engine.trace.recording.plain.log.MAX_PLAIN_LINE_BYTES", 1 << 20)
+    long_vote = accepted("c", 2, "y" * (1 << 20))
+    why = judged_plain(chosen() + long_vote).why_unchecked
+    assert why.startswith("damaged at line 6: the line is longer than 1 MiB")
+    assert judged_plain(overruled() + long_vote).verdict == "violated"
+
+
 def test_a_log_without_instances_is_a_single_decree():
     lines = [{key: it for key, it in line.items() if key != "instance"} for line in overruled()]
     (violation,) = judged_plain(lines).violations

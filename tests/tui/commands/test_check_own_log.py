@@ -251,6 +251,14 @@ def test_a_safe_report_shows_its_values(values, count, row, tmp_path):
     assert plain["example_value"] in row.split()
 
 
+def test_running_out_of_memory_is_one_line_and_no_verdict(tmp_path, monkeypatch):
+    def exhaust(*lines):
+        raise MemoryError
+
+    monkeypatch.setattr("paxos_engine.trace.recording.plain.log.read_plain_line", exhaust)
+    assert check_lines(tmp_path, accepted("ab", 1)) == (2, "", "paxos-tui: out of memory\n")
+
+
 def test_a_log_without_votes_has_no_values(tmp_path):
     assert "values none verdict not checked" in words(check_lines(tmp_path, promised("ab", 1)))
 

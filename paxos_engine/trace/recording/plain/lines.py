@@ -52,6 +52,9 @@ NO_OP: Final = "null"
 MAX_LINES_BEFORE_EVENT: Final = 100_000
 """A file with more lines of other output at its start is not recognised as a plain log."""
 
+MAX_PLAIN_LINE_BYTES: Final = 16 << 20
+"""A decoded line takes many times its size. One of this length can still be checked in 1.5 GB."""
+
 MAX_EVENTS_BEFORE_HEADER: Final = 1_000
 """A header among this many events makes a file one of the full form."""
 
@@ -171,7 +174,8 @@ def is_plain_log(lines: Iterable[bytes]) -> bool:
     A malformed event counts too, so that its author gets the advice for a plain log.
     """
     is_plain = False
-    events = filter(_is_event, islice(lines, MAX_LINES_BEFORE_EVENT))
+    starts = (line[:MAX_PLAIN_LINE_BYTES] for line in islice(lines, MAX_LINES_BEFORE_EVENT))
+    events = filter(_is_event, starts)
     with suppress(DamagedFile):
         for line in islice(events, MAX_EVENTS_BEFORE_HEADER):
             if _HEADER.search(line):

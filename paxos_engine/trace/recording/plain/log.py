@@ -7,7 +7,7 @@ import math
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
-from itertools import islice
+from itertools import chain, islice
 from typing import Final
 
 from paxos_engine.trace.recording.caveats import MAX_UNKNOWN_NAMES
@@ -21,6 +21,7 @@ from paxos_engine.trace.recording.plain.embedded_json import embedded_objects
 from paxos_engine.trace.recording.plain.lines import (
     DECIDED,
     KNOWN_EVENT,
+    MAX_PLAIN_LINE_BYTES,
     PROMISED,
     OtherLine,
     PlainLine,
@@ -284,11 +285,14 @@ def _lines(file: PinnedFile) -> Iterator[bytes]:
     """Yield the lines of a file, also if all of them end in a carriage return alone."""
     lines = file_lines(file)
     first = next(lines, b"")
-    if first.endswith(b"\n"):
-        yield first
-    else:
-        yield from io.BytesIO(first.replace(b"\r", b"\n"))
-    yield from lines
+    start = [first] if first.endswith(b"\n") else io.BytesIO(first.replace(b"\r", b"\n"))
+    for line in chain(start, lines):
+        if len(line) > MAX_PLAIN_LINE_BYTES:
+            raise DamagedFile(
+                f"the line is longer than {MAX_PLAIN_LINE_BYTES >> 20} MiB: log a command's id in"
+                " place of its content"
+            )
+        yield line
 
 
 def _is_cut(last_line: bytes, *, has_prefix: bool) -> bool:
