@@ -26,3 +26,17 @@ def overruled(low=1, high=2, old="x", new="y"):
 
 def promised_from(nodes, ballot, first):
     return [line | {"from_instance": first} for line in promised(nodes, ballot, None)]
+
+
+def random_lines(rng, values="xxxyyz"):
+    """Return a few lines of four acceptors and a learner, which follow no protocol."""
+    lines = []
+    for _ in range(rng.randint(3, 12)):
+        node = rng.choice("abcd")
+        ballot = rng.randint(1, 3)
+        value = rng.choice(values)
+        instance = rng.choice([0, 0, 0, 1])
+        vote = accepted(node, ballot, value, instance)
+        decision = decided(rng.choice("abcde"), value, instance)
+        lines += rng.choice([promised(node, ballot, instance), vote, vote, vote, decision])
+    return lines

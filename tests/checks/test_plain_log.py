@@ -15,7 +15,15 @@ from paxos_engine.checks.voting import instances, plain_form
 from paxos_engine.checks.voting.plain_form import ClusterSizeError
 from paxos_engine.trace.recording.plain.lines import is_plain_log
 from tests.checks.foreign_logs import judged_plain, outcome
-from tests.checks.plain_logs import accepted, chosen, decided, overruled, promised, promised_from
+from tests.checks.plain_logs import (
+    accepted,
+    chosen,
+    decided,
+    overruled,
+    promised,
+    promised_from,
+    random_lines,
+)
 from tests.checks.voting_runs import Run, plain_files
 from tests.trace.other_program import HEADER, encoded
 from tests.work_budget import seeds
@@ -181,8 +189,7 @@ def test_a_decision_with_a_quorum_is_not_blamed_in_any_order_of_files(count, sec
         lines += accepted("ac", 1, "x", instance) + decided("a", "x", instance)
         lines += accepted("ab", 2, "y", instance) + decided(second_deciders, "y", instance)
     leads = {kinds(judgement)[0] for judgement in in_each_order_of_files(lines)}
-    assert "two values" in leads
-    assert leads <= {"two values", "overrules chosen"}
+    assert leads == {"two values"}
 
 
 @pytest.mark.parametrize(("value", "instance"), [("z", 0), ("x", 1)])
@@ -190,18 +197,56 @@ def test_a_decision_without_a_quorum_is_still_blamed_beside_two_values(value, in
     first = decided("a", value, instance) + accepted("ab", 2, "y", instance)
     second = accepted("ab", 2, "y") + accepted("cd", 1)
     judgement = judged_plain(first, second, acceptors=4, phase2=2)
-    assert kinds(judgement)[0] == "learned another"
-    assert "two values" in kinds(judgement)
+    assert kinds(judgement)[0] == "two values"
+    assert "learned another" in kinds(judgement)
 
 
-def test_one_file_takes_a_vote_after_any_own_decision_for_a_copy():
-    lines = decided("a") + decided("b", "y") + promised("b", 2) + accepted("b", 1)
-    assert kinds(judged_plain(lines)) == ["learned two"]
+@pytest.mark.parametrize(("value", "lead"), [("y", "learned two"), ("x", "accepted lower")])
+def test_a_vote_is_a_copy_only_of_its_own_nodes_decision(value, lead):
+    lines = decided("a") + decided("b", "y") + promised("b", 2) + accepted("b", 1, value)
+    assert {kinds(judged_plain(*files))[0] for files in layouts(lines)} == {lead}
 
 
-def test_one_file_blames_a_decision_that_came_before_its_quorum():
-    lines = accepted("ab", 1, "y") + decided("d") + accepted("bc", 2)
-    assert kinds(judged_plain(lines)) == ["learned another", "overrules chosen", "two values"]
+@pytest.mark.parametrize("second_ballot", [2, 1], ids=["two ballots", "a shared ballot"])
+def test_two_chosen_values_lead_although_their_decisions_stand_first(second_ballot):
+    lines = decided("p") + decided("q", "y") + accepted("ab", 1)
+    lines += accepted("bc", second_ballot, "y")
+    for files in layouts(lines):
+        judgement = judged_plain(*files)
+        assert (kinds(judgement)[0], len(judgement.proof)) == ("two values", 4)
+
+
+def test_a_shared_ballot_chooses_the_value_with_a_quorum_whichever_is_read_first():
+    lines = accepted("a", 1, "z") + accepted("bc", 1) + accepted("ab", 2, "y")
+    assert {kinds(judgement)[0] for judgement in in_each_order_of_files(lines)} == {"two values"}
+
+
+def test_of_two_decisions_the_one_without_a_quorum_is_blamed():
+    lines = decided("p") + decided("q", "y") + accepted("ab", 1)
+    for files in layouts(lines):
+        assert judged_plain(*files).violations[0].text.startswith('q decided "y"')
+
+
+def test_the_leading_violation_is_kept_among_too_many():
+    many = [line for at in range(MAX_VIOLATIONS + 1) for line in accepted("c", 1, instance=at + 1)]
+    lines = promised("c", 2, None) + many + accepted("ab", 1) + accepted("ab", 2, "y")
+    judgement = judged_plain(lines)
+    assert kinds(judgement)[0] == "two values"
+    assert (len(judgement.violations), judgement.omitted_violations) == (MAX_VIOLATIONS, 3)
+
+
+@seeds(100, 10_000)
+def test_the_order_of_lines_between_nodes_changes_neither_verdict_nor_cause(seeds, monkeypatch):
+    monkeypatch.setattr(instances, "MAX_UNPACKED", 1)
+
+    def cause(files):
+        judgement = judged_plain(*files)
+        instance = judgement.plain.table[0][0] if judgement.violations else None
+        return outcome(judgement), tuple(kinds(judgement)[:1]), instance
+
+    for seed in seeds:
+        lines = random_lines(random.Random(seed))
+        assert len(set(map(cause, layouts(lines)))) == 1, seed
 
 
 def test_a_disagreement_counts_even_beside_a_malformed_line():

@@ -8,8 +8,9 @@ back to every instance once for each node.
 from __future__ import annotations
 
 from collections import OrderedDict
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from itertools import chain
 from typing import Final
 
 from msgspec import Struct, msgpack
@@ -41,7 +42,9 @@ class InstanceState(Struct, array_like=True, gc=False):
         chosen: the lowest ballot with a quorum of votes.
         choosable: a heap of the ballots that have votes, and no rival above them so far.
         decision: the first decision.
-        deciders: the nodes that have decided.
+        deciders: the nodes that have decided. In an unknown order, those that agree with the first.
+        other_decisions: in an unknown order, the decisions that differ from the first, by value.
+        other_tallies: in an unknown order, the votes that differ from the first of their ballot.
     """
 
     promises: dict[str, Record] = {}
@@ -53,6 +56,8 @@ class InstanceState(Struct, array_like=True, gc=False):
     choosable: list[Ballot] = []
     decision: Record | None = None
     deciders: set[str] = set()
+    other_decisions: dict[int, Tally] = {}
+    other_tallies: dict[tuple[Ballot, int], Tally] = {}
 
     def add_ballot(self, first: Record) -> Tally:
         """Begin the tally of a new ballot, and return it."""
@@ -76,6 +81,17 @@ class InstanceState(Struct, array_like=True, gc=False):
         if tally is None or node not in tally.votes:
             return None
         return Record(node, tally.votes[node], tally.first.ballot, tally.first.value)
+
+    def deciders_of(self, value: int) -> Iterable[str]:
+        """Return the nodes that have decided `value`, if the order is unknown."""
+        if self.decision and self.decision.value == value:
+            return self.deciders
+        return self.other_decisions[value].votes if value in self.other_decisions else ()
+
+    def decision_against(self, value: int) -> Record | None:
+        """Return a decision for another value than `value`, if there is one."""
+        others = (tally.first for tally in self.other_decisions.values())
+        return next((it for it in chain([self.decision], others) if it and it.value != value), None)
 
     def votes_for(self, value: int) -> dict[str, int]:
         """Return the position of one vote for `value` by each acceptor, under any ballot."""
@@ -125,7 +141,8 @@ class Instances:
         if self._is_forgotten(instance):
             return
         self._older[instance] = state
-        if len(state.tallies) <= MAX_PACKED_BALLOTS:
+        tallies = len(state.tallies) + len(state.other_tallies) + len(state.other_decisions)
+        if tallies <= MAX_PACKED_BALLOTS:
             with suppress(OverflowError, UnicodeEncodeError):  # a huge ballot, or an odd name
                 self._older[instance] = msgpack.encode(state)
 

@@ -94,7 +94,8 @@ def judge_plain_log(
     if reading.violations:
         _add_violations(judgement, log, reading)
     elif not judgement.why_unchecked:
-        found = _open_findings(chain(reading.rules.steps_back(), reading.rules.open_findings()))
+        steps_back = sorted(reading.rules.steps_back(), key=lambda it: it.kind != "promised lower")
+        found = _open_findings(chain(steps_back, reading.rules.open_findings()))
         if not is_quorum_given:
             assert judgement.plain is not None
             advice = _quorum_advice(reading.rules, found, phase2)

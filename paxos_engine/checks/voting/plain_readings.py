@@ -46,7 +46,7 @@ class Reading:
     """The rules after one pass over a log, and what they have found.
 
     Attributes:
-        violations: the first `MAX_VIOLATIONS`.
+        violations: up to `MAX_VIOLATIONS`, beginning with the one that takes precedence.
         omitted: the number of the others.
     """
 
@@ -114,7 +114,6 @@ class Readings:
         """
         rules = VotingRules(self._acceptors, self._phase2, hash(NO_OP))
         rules.is_ordered = False
-        rules.has_several_files = self._log.has_several_files
         reading = Reading(rules)
         current_file: dict[str, str] = {}
         for place, line, is_known in self._lines(is_lenient=is_lenient):
@@ -171,12 +170,12 @@ class Readings:
                 continue
             if not reading.violations:
                 reading.chosen_before_violation = reading.rules.chosen
-            elif self._log.has_several_files and finding.excuses(reading.violations[0]):
-                reading.violations[0] = finding  # the decision's votes were in a later file
-                continue
-            if len(reading.violations) < MAX_VIOLATIONS:
-                reading.violations.append(finding)
+            if reading.violations and finding.precedence < reading.violations[0].precedence:
+                reading.violations.insert(0, finding)
             else:
+                reading.violations.append(finding)
+            if len(reading.violations) > MAX_VIOLATIONS:
+                reading.violations.pop()
                 reading.omitted += 1
         reading.rules.findings.clear()
 

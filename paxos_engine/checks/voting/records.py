@@ -77,6 +77,16 @@ VALUE_KINDS: Final = (
 )
 """The findings that rest on two values being different."""
 
+_LEADING_KINDS: Final = (
+    "two values",
+    "accepted lower",
+    "number shared",
+    "overrules chosen",
+    "learned another",
+    "learned two",
+)
+"""The violations of a plain log. Decisions come last, because each may have had a quorum."""
+
 
 class Record(Struct, frozen=True, array_like=True, gc=False):
     """A promise, proposal, vote or decision.
@@ -122,9 +132,8 @@ class Finding(NamedTuple):
         other = self.other or self.record
         return tuple(sorted({self.record.position, other.position, *self.votes}))
 
-    def excuses(self, blame: Finding) -> bool:
-        """Return whether this shows that a decision which `blame` accuses has had a quorum."""
-        if self.kind != "two values" or self.other is None or blame.rule != LEARNED_IS_CHOSEN:
-            return False
-        chosen = (self.record.value, self.other.value)
-        return blame.instance == self.instance and blame.record.value in chosen
+    @property
+    def precedence(self) -> tuple[int, int, Ballot, str]:
+        """Sorts the violations of a plain log, whatever the order of lines between its nodes."""
+        rank = _LEADING_KINDS.index(self.kind)
+        return rank, self.instance, self.record.ballot, self.record.node

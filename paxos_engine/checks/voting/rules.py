@@ -44,7 +44,6 @@ class VotingRules:
         findings: what was found since the caller last emptied this list.
         is_ordered: whether the records come in the order in which they happened. If not, only
             those of one process do. It may become False at any time.
-        has_several_files: whether the first decision that is read may be a later one.
         process_of: the process of each node. A node that is not listed is a process of its own.
         chosen: the number of instances with a chosen value.
     """
@@ -54,7 +53,6 @@ class VotingRules:
     ) -> None:
         self.findings: list[Finding] = []
         self.is_ordered = True
-        self.has_several_files = False
         self.process_of: Mapping[str, str] = {}
         self.chosen = 0
         self.instances = Instances()
@@ -114,6 +112,8 @@ class VotingRules:
         self._check_ascent("accepted below vote", instance, state.highest_vote(vote.node), vote)
         _reach(state, vote)
         tally = self._tally(instance, state, vote)
+        if tally is None and not self.is_ordered:  # its value may as well have come first
+            tally = state.other_tallies.setdefault((vote.ballot, vote.value), Tally(vote))
         if tally is None or vote.node in tally.votes:
             return
         tally.votes[vote.node] = vote.position
@@ -129,8 +129,11 @@ class VotingRules:
             return
         first = state.decision
         state.decision = first or decision
-        if state.decision.value == decision.value or not self.has_several_files:
-            state.deciders.add(decision.node)  # its votes for the first decision are now copies
+        if state.decision.value == decision.value or self.is_ordered:
+            state.deciders.add(decision.node)
+        else:
+            other = state.other_decisions.setdefault(decision.value, Tally(decision))
+            other.votes[decision.node] = decision.position
         chosen = state.tallies.get(state.chosen)
         if chosen and chosen.first.value != decision.value:
             self.findings.append(_overruled("learned another", instance, decision, chosen))
@@ -190,12 +193,12 @@ class VotingRules:
         """Return whether a proposal or vote repeats a decision, or comes too late to matter."""
         if state.decision is None:
             return False
-        is_copy = state.decision.value == record.value
         if self.is_ordered:
+            is_copy = state.decision.value == record.value
             is_late = bool(self._leaders) and self._leaders <= state.deciders
             return is_late or (is_copy and bool(state.chosen))
         process = self._process(record.node)
-        return is_copy and any(self._process(node) == process for node in state.deciders)
+        return any(self._process(node) == process for node in state.deciders_of(record.value))
 
     def _process(self, node: str) -> str:
         return self.process_of.get(node, node)
@@ -288,15 +291,20 @@ class VotingRules:
         """Check a ballot that has just got its quorum."""
         first = tally.first
         earlier = state.tallies.get(state.chosen)
+        if len(state.tallies[first.ballot].votes) < self._quorum:  # another value was read first
+            outvoted = state.tallies[first.ballot]
+            state.other_tallies[first.ballot, outvoted.first.value] = outvoted
+            state.tallies[first.ballot] = tally
         state.chosen = min(state.chosen or first.ballot, first.ballot)
         if earlier is None:
             self.chosen += 1
         if earlier and earlier.first.value != first.value:
             votes = (*earlier.votes.values(), *tally.votes.values())
             self.findings.append(Finding("two values", instance, first, earlier.first, votes))
-        elif state.decision and state.decision.value != first.value:
-            self.findings.append(_overruled("learned another", instance, state.decision, tally))
-        elif rival := state.rival_above(first):
+            return
+        if decision := state.decision_against(first.value):
+            self.findings.append(_overruled("learned another", instance, decision, tally))
+        if rival := state.rival_above(first):
             self.findings.append(_overruled("overrules chosen", instance, rival, tally))
 
     # --- rule 4: decisions ---------------------------------------------------------------

@@ -255,8 +255,8 @@ def _violated(judgement: Judgement) -> Iterator[str]:
         named = "; ".join(list(names)[:MAX_OTHER_RULES])
         more = "; ..." if len(names) > MAX_OTHER_RULES else ""
         count = len(others) + judgement.omitted_violations
-        later = f"{counted(count, 'more violation')} later: {named}{more}."
-        yield from _paragraph(later)
+        when = "" if judgement.plain else " later"  # a plain log has no order between its nodes
+        yield from _paragraph(f"{counted(count, 'more violation')}{when}: {named}{more}.")
 
 
 def _departs(judgement: Judgement) -> Iterator[str]:

@@ -122,7 +122,7 @@ def test_options_correct_the_size_of_the_cluster(tmp_path):
     done = call("check", first, second, "--phase2", "2", "--json")
     report = json.loads(done.stdout)
     assert (done.returncode, report["plain"]["acceptors"], report["plain"]["phase2"]) == (1, 5, 2)
-    assert [(step["file"], step["line"]) for step in report["proof"]][-1] == (second, 1)
+    assert [(step["file"], step["line"]) for step in report["proof"]][-1] == (second, 2)
     assert "7 acceptors" in call("check", first, second, "--acceptors", "7").stdout
     refused = call("check", first, second, "--acceptors", "3")
     assert (refused.returncode, refused.stderr.count("\n")) == (2, 1)
@@ -249,6 +249,11 @@ def test_a_safe_report_shows_its_values(values, count, row, tmp_path):
     plain = json.loads(check_lines(tmp_path, lines, "--json").stdout)["plain"]
     assert plain["values"] == count
     assert plain["example_value"] in row.split()
+
+
+def test_a_plain_log_calls_no_violation_later_than_another(tmp_path):
+    done = check_lines(tmp_path, accepted("ab", 1) + accepted("bc", 2, "y"))
+    assert words(done).endswith("1 more violation: a chosen value is never overruled.")
 
 
 def test_running_out_of_memory_is_one_line_and_no_verdict(tmp_path, monkeypatch):
