@@ -37,6 +37,7 @@ def judge_trace(
     progress: Callable[[int], None] = lambda entries: None,
     *,
     votes_only: bool = False,
+    acceptors: int | None = None,
 ) -> Judgement:
     """Check a recorded trace against every rule.
 
@@ -44,14 +45,19 @@ def judge_trace(
         path: the trace or plain log, in a format that `docs/reference/trace-format.md` defines.
         progress: called now and then with the number of entries that have been checked.
         votes_only: whether another program's departures from the paper are only warnings.
+        acceptors: for a plain log, how many there are.
 
     Raises:
         TraceFormatError: it is not a trace, or of a later version.
+        ValueError: `acceptors` does not fit it.
         OSError: the file cannot be read.
     """
     file = PinnedFile(user_path(path))
     if is_plain_log(file_lines(file)):
-        return judge_plain_log({str(path): file}, progress, votes_only=votes_only)
+        files = {str(path): file}
+        return judge_plain_log(files, progress, acceptors=acceptors, votes_only=votes_only)
+    if acceptors is not None:
+        raise ValueError(f"acceptors is for a plain log, and {path} is none")
     name = str(path)
     return judge_recording(
         lambda: Recording(file_lines(file), name), progress, votes_only=votes_only

@@ -50,7 +50,7 @@ def check(
     It is 3 if your program departs from the paper without harm, or if the log cannot be fully
     checked, because lines are missing, damaged or not understood.
     """
-    from paxos_engine.checks.voting.plain_form import ClusterSizeError
+    from paxos_engine.checks.voting.cluster_size import ClusterSizeError
     from paxos_tui.commands.reports.check import EXIT_CODES, check_file, show
 
     try:

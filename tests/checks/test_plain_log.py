@@ -11,8 +11,8 @@ import pytest
 
 from paxos_engine import judge_trace
 from paxos_engine.checks.safety import MAX_VIOLATIONS
-from paxos_engine.checks.voting import instances, plain_form
-from paxos_engine.checks.voting.plain_form import ClusterSizeError
+from paxos_engine.checks.voting import cluster_size, instances
+from paxos_engine.checks.voting.cluster_size import ClusterSizeError
 from paxos_engine.trace.recording.plain.lines import is_plain_log
 from tests.checks.foreign_logs import judged_plain, outcome
 from tests.checks.plain_logs import (
@@ -338,7 +338,7 @@ def test_a_size_that_cannot_be_is_refused(monkeypatch):
     for options in ({"acceptors": 1}, {"phase2": 4}):
         with pytest.raises(ClusterSizeError):
             judged_plain(chosen(), **options)
-    monkeypatch.setattr(plain_form, "MAX_ACCEPTORS", 1)
+    monkeypatch.setattr(cluster_size, "MAX_ACCEPTORS", 1)
     with pytest.raises(ClusterSizeError, match="give each one name"):
         judged_plain(chosen())
 

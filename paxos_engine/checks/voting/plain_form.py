@@ -13,11 +13,18 @@ from typing import Final
 
 from paxos_engine.checks.departures import doubt_text
 from paxos_engine.checks.judgement import Departure, Judgement, PlainSummary
+from paxos_engine.checks.voting.cluster_size import (
+    ClusterSize,
+    assumed_size,
+    size_doubt,
+    size_with_deciders,
+)
 from paxos_engine.checks.voting.plain_evidence import PlainEvidence, short_value
 from paxos_engine.checks.voting.plain_readings import Reading, Readings
 from paxos_engine.checks.voting.records import (
     ABSENCE_KINDS,
     DEPARTURE_KINDS,
+    QUORUM_KINDS,
     VALUE_KINDS,
     VOTING_RULES,
     Finding,
@@ -30,12 +37,6 @@ from paxos_engine.trace.recording.plain.lines import ACCEPTED, DECIDED, EXAMPLES
 from paxos_engine.trace.recording.plain.log import PlainLog
 from paxos_engine.trace.wording import counted
 
-MIN_ACCEPTORS: Final = 3
-"""This many are assumed even if fewer have written a line."""
-
-MAX_ACCEPTORS: Final = 1_000
-"""Some rules cost time for each acceptor. More names mean that `node` holds something else."""
-
 NO_VOTES: Final = f"no line is a vote, such as {EXAMPLES[ACCEPTED]}"
 
 _FORGETTING_KINDS: Final = (
@@ -47,10 +48,6 @@ _FORGETTING_KINDS: Final = (
     "learned two",
 )
 """What a node does after it has lost its state, and seems to do when the next run begins."""
-
-
-class ClusterSizeError(ValueError):
-    """The given number of acceptors or size of a quorum does not fit the log."""
 
 
 def judge_plain_log(
@@ -67,6 +64,7 @@ def judge_plain_log(
         files: its files, by their names.
         progress: called now and then with the number of lines that have been read.
         acceptors: how many there are; by default the nodes that promise or vote, at least three.
+            If counting the nodes that only decide gives another verdict, the log is not checked.
         phase2: how many votes choose a value; by default a majority.
         votes_only: whether departures from the paper are only warnings.
 
@@ -75,33 +73,46 @@ def judge_plain_log(
         OSError: a file cannot be read.
     """
     log = PlainLog(files, progress)
-    acceptors = acceptors or max(MIN_ACCEPTORS, len(log.acceptors))
-    is_quorum_given = phase2 is not None
-    phase2 = phase2 or acceptors // 2 + 1
-    if len(log.acceptors) > MAX_ACCEPTORS:
-        raise ClusterSizeError(f"over {MAX_ACCEPTORS:,} nodes promise or vote: give each one name")
-    if acceptors < len(log.acceptors):
-        voters = f"{len(log.acceptors):,} nodes promise or vote"
-        raise ClusterSizeError(
-            f"{voters}, so there cannot be only {counted(acceptors, 'acceptor')}"
-        )
-    if phase2 > acceptors:
-        raise ClusterSizeError(f"a quorum of {phase2:,} needs more than {acceptors:,} acceptors")
-    judgement = _judgement_of(log, acceptors, phase2)
-    reading, ambiguity = Readings(log, acceptors, phase2).certain()
+    size = assumed_size(log, acceptors, phase2)
+    larger = None if acceptors else size_with_deciders(log, size, phase2)
+    judgement = _judgement_of(log, *size)
+    reading, ambiguity = Readings(log, *size).certain()
     judgement.agreed = reading.rules.chosen
     judgement.why_unchecked = judgement.why_unchecked or ambiguity
     if reading.violations:
-        _add_violations(judgement, log, reading)
-    elif not judgement.why_unchecked:
-        steps_back = sorted(reading.rules.steps_back(), key=lambda it: it.kind != "promised lower")
-        found = _open_findings(chain(steps_back, reading.rules.open_findings()))
-        if not is_quorum_given:
-            assert judgement.plain is not None
-            advice = _quorum_advice(reading.rules, found, phase2)
-            judgement.plain = replace(judgement.plain, quorum_advice=advice)
-        _add_open_findings(judgement, log, found, votes_only=votes_only)
+        if larger and not _stays_violated(log, reading, larger):
+            judgement.why_unchecked = judgement.why_unchecked or size_doubt(log, size, larger)
+        else:
+            _add_violations(judgement, log, reading)
+        return judgement
+    if judgement.why_unchecked:
+        return judgement
+    found = _open_findings(reading.rules)
+    if larger:
+        reading.rules.enlarge(*larger)
+        if _outcome(found, votes_only) != _outcome(_open_findings(reading.rules), votes_only):
+            judgement.why_unchecked = size_doubt(log, size, larger)
+            return judgement
+    if phase2 is None:
+        assert judgement.plain is not None
+        advice = _quorum_advice(reading.rules, found, size.phase2)
+        judgement.plain = replace(judgement.plain, quorum_advice=advice)
+    _add_open_findings(judgement, log, found, votes_only=votes_only)
     return judgement
+
+
+def _stays_violated(log: PlainLog, reading: Reading, larger: ClusterSize) -> bool:
+    if any(finding.kind not in QUORUM_KINDS for finding in reading.violations):
+        return True
+    other, _ = Readings(log, *larger).certain()
+    return bool(other.violations)
+
+
+def _outcome(found: list[Finding], votes_only: bool) -> str:
+    """Return what the open findings make of a log without a violation."""
+    if any(finding.kind not in DEPARTURE_KINDS for finding in found):
+        return "not checked"
+    return "departs" if found and not votes_only else "safe"
 
 
 def _judgement_of(log: PlainLog, acceptors: int, phase2: int) -> Judgement:
@@ -168,10 +179,11 @@ def _add_possible_causes(
         judgement.plain = replace(judgement.plain, possible_causes=causes)
 
 
-def _open_findings(findings: Iterable[Finding]) -> list[Finding]:
+def _open_findings(rules: VotingRules) -> list[Finding]:
     """Return the first doubt if there is one, and the first departure from each rule before it."""
     departures: dict[str, Finding] = {}
-    for finding in findings:
+    steps_back = sorted(rules.steps_back(), key=lambda step: step.kind != "promised lower")
+    for finding in chain(steps_back, rules.open_findings()):
         if finding.kind not in DEPARTURE_KINDS:
             return [finding, *departures.values()]
         departures.setdefault(finding.rule, finding)

@@ -77,6 +77,9 @@ VALUE_KINDS: Final = (
 )
 """The findings that rest on two values being different."""
 
+QUORUM_KINDS: Final = ("two values", "overrules chosen", "learned another")
+"""The violations that a larger quorum could refute."""
+
 _LEADING_KINDS: Final = (
     "two values",
     "accepted lower",

@@ -152,8 +152,16 @@ class VotingRules:
                 rival = state.rival_above(tally.first)
                 if rival and tally.votes and self._may_be_chosen(instance, state, tally):
                     yield _overruled("overrules choosable", instance, rival, tally)
-            if state.decision and not state.chosen:
+            if state.decision and not self._is_chosen(state):
                 yield self._unchosen(instance, state, state.decision)
+
+    def enlarge(self, acceptors: int, quorum: int) -> None:
+        """Assume a larger cluster after the last record, to get its `open_findings`.
+
+        No new pass is needed: records in an unknown order that break no rule break none there.
+        """
+        self._acceptor_count = acceptors
+        self._quorum = quorum
 
     def steps_back(self) -> Iterator[Finding]:
         """Yield the first promises below a node's own promise, and votes below its own vote.
@@ -188,6 +196,9 @@ class VotingRules:
         for instance in range(int(first), int(last) + 1):
             if (state := self.instances.open(instance)) is not None:
                 yield instance, state
+
+    def _is_chosen(self, state: InstanceState) -> bool:
+        return any(len(tally.votes) >= self._quorum for tally in state.tallies.values())
 
     def _is_exempt(self, state: InstanceState, record: Record) -> bool:
         """Return whether a proposal or vote repeats a decision, or comes too late to matter."""

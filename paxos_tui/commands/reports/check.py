@@ -16,7 +16,8 @@ from paxos_engine.checks.departures import departure_text
 from paxos_engine.checks.explain import RULES_BY_NAME
 from paxos_engine.checks.judgement import Departure, PlainSummary, Proof
 from paxos_engine.checks.offline import judge_recording
-from paxos_engine.checks.voting.plain_form import ClusterSizeError, judge_plain_log
+from paxos_engine.checks.voting.cluster_size import ClusterSizeError
+from paxos_engine.checks.voting.plain_form import judge_plain_log
 from paxos_engine.progress import stages
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
