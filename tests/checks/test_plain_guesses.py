@@ -10,7 +10,7 @@ import pytest
 
 from paxos_engine import judge_trace
 from tests.checks.foreign_logs import judged_plain, outcome
-from tests.checks.plain_logs import accepted, decided, promised, random_lines
+from tests.checks.plain_logs import accepted, decided, overruled, promised, random_lines
 from tests.trace.other_program import HEADER, encoded
 from tests.work_budget import seeds
 
@@ -88,3 +88,27 @@ def test_the_library_takes_the_size_too(tmp_path):
     path.write_bytes(b"".join(encoded([HEADER])))
     with pytest.raises(ValueError, match="acceptors is for a plain log"):
         judge_trace(path, acceptors=3)
+
+
+# --- values that a logger has emptied ------------------------------------------------------------
+
+
+@pytest.mark.parametrize("value", [{}, [], "[object Object]"])
+@pytest.mark.parametrize(
+    "more", [[], accepted("ab", 1, None, 1), promised("a", 0)], ids=["alone", "no-op", "departure"]
+)
+def test_a_log_of_emptied_values_is_not_checked(value, more):
+    judgement = judged_plain(overruled(old=value, new=value) + more)
+    assert outcome(judgement) == "not checked"
+    assert judgement.why_unchecked.startswith(f"every command is logged as {json.dumps(value)}")
+
+
+@pytest.mark.parametrize("values", [[""], [0], ["{}"], [[{}]], [None], ["x", {}], [{}, "x"]])
+def test_any_other_values_can_be_safe(values):
+    lines = [line for at, value in enumerate(values) for line in accepted("ab", 1, value, at)]
+    assert judged_plain(lines).verdict == "safe"
+
+
+def test_emptied_values_hide_no_other_finding():
+    assert judged_plain(overruled(old={}, new=None)).verdict == "violated"
+    assert "no quorum" in judged_plain(accepted("a", 1, {}) + decided("a", {})).why_unchecked

@@ -97,6 +97,7 @@ def judge_plain_log(
         assert judgement.plain is not None
         advice = _quorum_advice(reading.rules, found, size.phase2)
         judgement.plain = replace(judgement.plain, quorum_advice=advice)
+    judgement.why_unchecked = log.values.doubt  # it gives way to a doubt about a finding
     _add_open_findings(judgement, log, found, votes_only=votes_only)
     return judgement
 

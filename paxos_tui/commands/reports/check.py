@@ -156,7 +156,7 @@ def _plain_overview(judgement: Judgement, plain: PlainSummary) -> Iterator[str]:
         yield from _labelled("instances", f"{SINGLE_DECREE}, in which {chosen} is chosen")
     if not judgement.violations:
         yield from _labelled("values", _values(plain))
-        if plain.are_values_alike:
+        if plain.are_values_alike and WHAT_TO_LOG not in judgement.why_unchecked:
             yield from _labelled("", LOGGED_ALIKE)
     if plain.quorum_advice:
         yield from _labelled("quorum", plain.quorum_advice)

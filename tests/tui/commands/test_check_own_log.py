@@ -232,8 +232,8 @@ def check_lines(folder, lines, *options):
     [
         (["x"], 1, 'only "x" verdict'),
         (["start", "x", "x", None], 3, '3 different, such as "x" verdict'),
-        ([{}, {}], 1, "only {} All commands look alike"),
-        ([None, {}, {}], 2, "only {} and the no-op All commands look alike"),
+        ([7, 7], 1, "only 7 All commands look alike"),
+        ([None, 7, 7], 2, "only 7 and the no-op All commands look alike"),
         ([None, None], 1, "only null All commands look alike"),
         (["x" * 500], 1, f'only "{"x" * 59}... verdict'),
         (range(MAX_VALUES_COUNTED + 1), 10_000, "at least 10,000 different, such as 10000 verdict"),
@@ -249,6 +249,11 @@ def test_a_safe_report_shows_its_values(values, count, row, tmp_path):
     plain = json.loads(check_lines(tmp_path, lines, "--json").stdout)["plain"]
     assert plain["values"] == count
     assert plain["example_value"] in row.split()
+
+
+def test_values_that_a_logger_has_emptied_get_their_advice_once(tmp_path):
+    done = check_lines(tmp_path, accepted("ab", 1, {}) + accepted("ab", 1, {}, 1))
+    assert (done.returncode, words(done).count("such as its id")) == (3, 1)
 
 
 def test_a_plain_log_calls_no_violation_later_than_another(tmp_path):

@@ -12,6 +12,9 @@ WHAT_TO_LOG: Final = (
     "log what is the same in all copies of a command and differs between commands, such as its id"
 )
 
+_EMPTIED_VALUES: Final = ("{}", "[]", '"[object Object]"')
+"""What a logger writes for any object whose fields it cannot see."""
+
 
 class ValueCount:
     """Counts the values of votes and decisions, up to `MAX_VALUES_COUNTED`.
@@ -34,6 +37,13 @@ class ValueCount:
     def are_alike(self) -> bool:
         """Whether several instances have at most one value besides the no-op."""
         return len(self._instances) > 1 and len(self._hashes - {hash(NO_OP)}) <= 1
+
+    @property
+    def doubt(self) -> str:
+        """Why different commands may have been logged as one value; empty if nothing shows that."""
+        if self.example not in _EMPTIED_VALUES or len(self._hashes - {hash(NO_OP)}) > 1:
+            return ""
+        return f"every command is logged as {self.example}, so two would look alike: {WHAT_TO_LOG}"
 
     def add(self, line: PlainLine) -> None:
         """Count the value of a vote or a decision."""
