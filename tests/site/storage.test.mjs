@@ -66,6 +66,23 @@ test("a tab follows another, and keeps what was typed in it", () => {
   assert.deepEqual(earlier(newer), ["first"]);
 });
 
+test("a tab that has only loaded a text keeps it too, and tells the other", () => {
+  const browser = new Browser({ "paxos-tui /a/ code value": "an hour of work" });
+  const reloaded = browser.open();
+  const other = browser.open();
+  let heard = 0;
+  other.draft.onVersion = () => heard++;
+  other.draft.write("an hour of play");
+  browser.deliver();
+  assert.deepEqual([earlier(reloaded), heard], [["an hour of work"], 1]);
+});
+
+test("an edit that deletes most of the text keeps it, and backspace does not", () => {
+  const tab = new Browser().open();
+  for (const text of ["an hour of work", "an hour o", "", "ab", "a", ""]) tab.draft.write(text);
+  assert.deepEqual(earlier(tab), ["an hour o"]);
+});
+
 test("a tab that has heard nothing keeps the text that it overwrites", () => {
   const browser = new Browser();
   const frozen = browser.open();

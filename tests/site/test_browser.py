@@ -578,6 +578,27 @@ async def test_code_of_0_5_0_survives_two_tabs_starting_again_and_a_move(site, t
         assert older.errors == newer.errors == []
 
 
+@pytest.mark.parametrize("is_first_open", [True, False], ids=["two tabs", "one tab"])
+async def test_a_paste_over_reloaded_code_keeps_it(site, tmp_path, is_first_open):
+    async with chromium(tmp_path, Page) as browser:
+        profile = await browser.new_profile(tmp_path)
+        first = await browser.open(profile, f"{site}#grade")
+        await opened(first, "#grade")
+        await type_code(first, "# an hour of work\n")
+        work = await first.evaluate("ace.edit('editor').getValue()")
+        await reload(first)
+        await opened(first, "#grade")
+        second = await browser.open(profile, f"{site}#grade") if is_first_open else first
+        await opened(second, "#grade")
+        await second.evaluate("ace.edit('editor').selectAll()")
+        await type_code(second, "# pasted\n")
+        for tab in (second, first):
+            await holds(
+                tab, f"{code_has('# pasted')} && !document.querySelector('#versions').hidden"
+            )
+            assert await earlier_versions(tab) == [work]
+
+
 @pytest.mark.parametrize("script", ["", NO_STORAGE], ids=["storage", "no storage"])
 async def test_trying_again_loads_a_new_publication_and_keeps_the_code(root, tmp_path, script):
     public = shutil.copytree(root / "a/paxos", tmp_path / "public")

@@ -10,8 +10,10 @@ export class Draft {
   #versionPrefix;
   #skeleton;
   #onFollow;
-  /** Whether this tab wrote `text`, so that another may not have seen it. */
-  #isOwn = false;
+  /** Whether `text` is only one step of the typing in another tab, and so needs no copy. */
+  #isFollowed = false;
+  /** Called when this tab or another has added to `versions`. */
+  onVersion = () => {};
 
   /**
    * @param {Store} store
@@ -30,6 +32,7 @@ export class Draft {
       if (text !== this.text) this.#keep(text);
     }
     store.watch(this.#name, () => this.#follow());
+    store.watch(this.#versionPrefix, () => this.onVersion());
   }
 
   /**
@@ -49,8 +52,11 @@ export class Draft {
     const stored = this.#store.load(this.#name);
     // A frozen tab hears late of what another has written.
     if (stored !== null && stored !== this.text) this.#keep(stored);
+    // A paste over the whole text first deletes it.
+    const deleted = this.text.length - text.length;
+    if (deleted > Math.max(1, text.length)) this.keepCopy();
     this.text = text;
-    this.#isOwn = true;
+    this.#isFollowed = false;
     this.#store.save(this.#name, text);
   }
 
@@ -62,9 +68,9 @@ export class Draft {
   #follow() {
     const stored = this.#store.load(this.#name);
     if (stored === null || stored === this.text) return;
-    if (this.#isOwn) this.keepCopy();
+    if (!this.#isFollowed) this.keepCopy();
     this.text = stored;
-    this.#isOwn = false;
+    this.#isFollowed = true;
     this.#onFollow();
   }
 
@@ -74,6 +80,8 @@ export class Draft {
     const { versions } = this;
     const same = versions.find((version) => version.text === text);
     const time = same?.time ?? Math.max(Date.now(), (versions[0]?.time ?? 0) + 1);
-    return this.#store.save(this.#versionPrefix + time, text);
+    const isKept = this.#store.save(this.#versionPrefix + time, text);
+    this.onVersion();
+    return isKept;
   }
 }

@@ -115,7 +115,7 @@ export class Grader {
     const { draft } = this.#exercise(exerciseMenu.value);
     const isReplaced = text === draft.text || draft.keepCopy() || confirm(NOT_KEPT);
     if (isReplaced) this.editor.setValue(text, -1);
-    this.#listVersions();
+    this.#listVersions(); // which also resets the menu
     if (isReplaced && !versionMenu.hidden && !this.#isGrading) this.showProgress(null, KEPT);
     return isReplaced;
   }
@@ -139,6 +139,7 @@ export class Grader {
       if (!this.#isFollowing) draft.write(session.getValue());
       if (session === this.editor.session) this.#mark(null);
     });
+    draft.onVersion = () => this.#listVersions();
     return { draft, session };
   }
 
@@ -153,7 +154,6 @@ export class Grader {
     session.setValue(draft.text);
     this.#isFollowing = false;
     session.selection.moveToPosition(cursor);
-    this.#listVersions();
   }
 
   #listVersions() {

@@ -81,14 +81,14 @@ export class Store {
   }
 
   /**
-   * Calls `listener` when another tab has saved `name`.
-   * @param {string} name
+   * Calls `listener` when another tab has saved a name that begins with `start`.
+   * @param {string} start
    * @param {() => void} listener
    */
-  watch(name, listener) {
+  watch(start, listener) {
     addEventListener("storage", ({ key, newValue }) => {
-      if (key !== this.#prefix + name || newValue === null) return;
-      this.#unsaved.delete(name);
+      if (!key?.startsWith(this.#prefix + start) || newValue === null) return;
+      this.#unsaved.delete(key.slice(this.#prefix.length));
       listener();
     });
     // A page that Back has restored has missed the events.
