@@ -599,6 +599,37 @@ async def test_a_paste_over_reloaded_code_keeps_it(site, tmp_path, is_first_open
             assert await earlier_versions(tab) == [work]
 
 
+@asynccontextmanager
+async def grader_with_worker(root, folder, script):
+    """Open the grader, with `script` in place of Python."""
+    worker = Answer(200, SCRIPT, script.encode())
+    with faulty_host(root, lambda path: worker if path.endswith("/worker.js") else None) as link:
+        async with visit(folder, f"{link}a/paxos/#grade") as page:
+            await opened(page, "#grade")
+            yield page
+
+
+async def test_a_verdict_is_marked_while_the_text_is_another(root, tmp_path):
+    report = "document.querySelector('#report').textContent"
+    message = json.dumps(["verdict", {"text": "PASSED"}])
+    (code := tmp_path / "unsafe.py").write_text("# unsafe")
+    async with grader_with_worker(root, tmp_path, f"postMessage({json.dumps(message)})") as page:
+        await type_code(page, "# right")
+        assert "OUTDATED" not in await page.evaluate(report)
+        await click(page, "#grade")
+        await holds(page, f"{report} === 'PASSED'")
+        await type_code(page, "x")
+        assert (await page.evaluate(report)).startswith("OUTDATED")
+        await press(page, "backspace")
+        assert await page.evaluate(report) == "PASSED"
+        await choose(page, code)
+        await see_hint(page, "OUTDATED", "#report")
+        await page.evaluate(
+            "document.querySelector('#level').click(); ace.edit('editor').insert('x')"
+        )
+        await holds(page, f"/^OUTDATED[^]*PASSED/.test({report})")
+
+
 @pytest.mark.parametrize("script", ["", NO_STORAGE], ids=["storage", "no storage"])
 async def test_trying_again_loads_a_new_publication_and_keeps_the_code(root, tmp_path, script):
     public = shutil.copytree(root / "a/paxos", tmp_path / "public")

@@ -15,6 +15,7 @@ const WELCOME = `Fill in the methods, and press Grade or Ctrl-Enter. The grader 
 Your code stays in this browser. Escape leaves the editor.`;
 const SEARCHING =
   "Most bugs show within seconds. A correct file goes through every search, which can take minutes.";
+const OUTDATED = "OUTDATED: the code has changed since this report. Press Grade.\n";
 const KEPT = "Your old text is under “Earlier versions”.";
 const NOT_KEPT = "This browser cannot keep a copy of your present text. Replace it anyway?";
 
@@ -54,6 +55,9 @@ export class Grader {
   /** @type {number | null} */
   #marker = null;
   #gradedText = "";
+  /** Whether the report is about `#gradedText`, and not only a message. */
+  #hasVerdict = false;
+  #reportText = "";
   #isGrading = false;
   /** @type {Layout[]} The report in several widths, the widest first. */
   #layouts = [];
@@ -74,8 +78,7 @@ export class Grader {
       enableKeyboardAccessibility: true,
       textInputAriaLabel: "Your Paxos",
     });
-    const toggle = () =>
-      this.#isGrading ? this.showVerdict({ text: "Cancelled." }) : this.#grade("grade");
+    const toggle = () => (this.#isGrading ? this.showMessage("Cancelled.") : this.#grade("grade"));
     this.editor.commands.addCommand({
       name: "grade",
       bindKey: "Ctrl-Enter|Command-Enter",
@@ -98,8 +101,8 @@ export class Grader {
    */
   show(exercise) {
     const { session } = this.#exercise(exercise);
-    if (this.editor.session !== session) this.showVerdict({ text: WELCOME });
-    else if (this.#isGrading) this.showVerdict({ text: "Cancelled." });
+    if (this.editor.session !== session) this.showMessage(WELCOME);
+    else if (this.#isGrading) this.showMessage("Cancelled.");
     if (!this.python.isRunning) $("#counterexample").hidden = true;
     exerciseMenu.value = exercise;
     this.editor.setSession(session);
@@ -137,7 +140,9 @@ export class Grader {
     session.setUseWrapMode(true);
     session.on("change", () => {
       if (!this.#isFollowing) draft.write(session.getValue());
-      if (session === this.editor.session) this.#mark(null);
+      if (session !== this.editor.session) return;
+      this.#mark(null);
+      this.#fitReport();
     });
     draft.onVersion = () => this.#listVersions();
     return { draft, session };
@@ -170,7 +175,7 @@ export class Grader {
 
   /** @param {"grade" | "level"} request */
   #grade(request) {
-    this.showVerdict({ text: SEARCHING }); // the grader changes its Python, so each file gets a new one
+    this.showMessage(SEARCHING); // the grader changes its Python, so each file gets a new one
     this.showProgress(0, "Loading Python");
     this.#gradedText = this.editor.getValue();
     this.python.send(request, this.#gradedText);
@@ -189,11 +194,26 @@ export class Grader {
   }
 
   /** @param {Verdict} verdict */
-  showVerdict({ text, layouts = [], line, hasCounterexample }) {
+  showVerdict(verdict) {
+    this.#hasVerdict = true;
+    this.#showReport(verdict);
+  }
+
+  /**
+   * Ends the grading, and shows a text that says nothing about the code.
+   * @param {string} text
+   */
+  showMessage(text) {
+    this.#hasVerdict = false;
+    this.#showReport({ text });
+  }
+
+  /** @param {Verdict} report */
+  #showReport({ text, layouts = [], line, hasCounterexample }) {
     const wasAwaited = this.#isGrading;
     if (!hasCounterexample) this.python.stop();
     this.showProgress(null, "");
-    $("#report").textContent = text;
+    this.#reportText = text;
     this.#layouts = layouts;
     this.#fitReport();
     $("#counterexample").hidden = !hasCounterexample;
@@ -202,13 +222,22 @@ export class Grader {
     if (wasAwaited) $("#report").scrollIntoView({ block: "nearest" });
   }
 
-  /** Shows the widest layout that fits. The browser would wrap a step into the step numbers. */
+  /**
+   * Shows the widest layout that fits, since the browser would wrap a step into the step numbers.
+   * A report about other code than the editor's says so.
+   */
   #fitReport() {
     const report = $("#report");
     const letterWidth = parseFloat(getComputedStyle(report).paddingLeft); // 1ch on each side
     const room = report.clientWidth / letterWidth - 2;
     const layout = this.#layouts.find(({ columns }) => columns <= room) ?? this.#layouts.at(-1);
-    if (layout && layout.text !== report.textContent) report.textContent = layout.text;
+    const text = layout?.text ?? this.#reportText;
+    const isOutdated = this.#hasVerdict && this.editor.getValue() !== this.#gradedText;
+    const warning = isOutdated ? OUTDATED : "";
+    if (warning + text === report.textContent) return; // a screen reader would repeat it
+    report.replaceChildren(text);
+    if (warning)
+      report.prepend(Object.assign(document.createElement("b"), { textContent: warning }));
   }
 
   /** @param {number | null | undefined} line */

@@ -184,7 +184,7 @@ function showLoading({ loadedBytes, totalBytes }) {
  */
 async function showLoadFailure(reason) {
   if (await isOutdated()) {
-    grader?.showVerdict({ text: "" });
+    grader?.showMessage("");
     notice.showMessage(OUTDATED, { label: "Try again", action: tryAgain });
   } else {
     showFailure(reason ?? (await window.explainMissingFile?.()) ?? MISSING);
@@ -218,7 +218,7 @@ function showHint(text = "") {
 /** @param {string} text */
 function showFailure(text, details = text) {
   console.error(details);
-  if (view === "grade" && grader) grader.showVerdict({ text });
+  if (view === "grade" && grader) grader.showMessage(text);
   else notice.showMessage(text, { label: "Try again", action: tryAgain });
 }
 
