@@ -25,6 +25,16 @@ FILE: Final = Path("mine.py")
 WIDTHS: Final = range(MAX_WIDTH, MIN_WIDTH - 1, -10)
 """The page gets the report in each of these widths, since a phone may be turned at any time."""
 
+NEEDS: Final = {
+    Level.LOADS: "a file that loads",
+    Level.DECIDES: "a decision on a perfect network",
+    Level.LOSS: "safety with loss and competing proposers",
+    Level.DUPLICATES: "safety with duplicates",
+    Level.CRASHES: "safety with crashes",
+    Level.PROGRESS: "progress",
+}
+"""What a file lacks if it misses each level."""
+
 REPORTED_CALLS: Final = 100
 """A line is reported only in its first calls, because a message takes longer than most calls."""
 
@@ -110,9 +120,10 @@ def _level_text(report: GradeReport, send: Send) -> str:
             send("progress", (share, "Searching for the level"))
     more = "" if mark.is_final else " or more"
     text = f"{mark.level:d}{more} of {Level.PROGRESS:d}: the file {LEVELS[Level(mark.level)]}."
+    if mark.missed:
+        text += f" It misses level {mark.missed:d}, which needs {NEEDS[Level(mark.missed)]}."
     if mark.level_cause:
-        label = f"Level {mark.missed:d}: " if mark.is_final else ""
-        text += f" {label}{mark.level_cause}"
+        text += f" {mark.level_cause}"
     return text
 
 

@@ -61,4 +61,6 @@ def test_the_level_rests_on_the_search_that_gave_the_verdict(tmp_path, monkeypat
         patch.setattr(grading, "Program", lambda *_, **__: program)
         grading.grade(source, sent.__setitem__, with_level=True)
     assert "NOT SAFE" in sent["verdict"]["text"]
-    assert "3 of 6" in sent["verdict"]["text"]
+    level = " ".join(sent["verdict"]["text"].split())
+    assert level.startswith("level 3 of 6: ")
+    assert "It misses level 4, which needs safety with duplicates. verdict" in level

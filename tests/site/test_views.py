@@ -295,7 +295,8 @@ def test_the_level_is_that_of_a_class(tmp_path):
         page.send("level", SHORTCUTS["first come, and no phase 1"][0])
         text = " ".join(page.take("verdict")["text"].split())
     assert text.startswith(
-        "level 2 of 6: the file decides on a perfect network. Level 3: Its safety"
+        "level 2 of 6: the file decides on a perfect network. It misses level 3, which needs"
+        " safety with loss and competing proposers. Its safety"
     )
     assert "verdict STUCK" in text
 
