@@ -49,6 +49,7 @@ COPIED: Final = {
 SHARED: Final = (
     "terminal.js",
     "buttons.js",
+    "leaving.js",
     "lesson.js",
     "scrolling.js",
     "reader.js",

@@ -57,7 +57,7 @@ class VisitorApp(PaxosApp):
         self.handlers.connect(progress)
         self._progress = progress
         self._on_reading = on_reading
-        self._reading = Reading()
+        self._reading: Reading | None = None  # as the page has it
         self._is_frame_due = False
         self._has_touch = False
         self._buttons: ButtonBar | None = None  # as the page has them
@@ -157,6 +157,7 @@ class VisitorApp(PaxosApp):
         if self._on_reading is None or not self.screen_stack or isinstance(self.screen, WorkScreen):
             return  # a job may be changing the lab
         reading = reading_of(self.timeline, self.dialogs.status_message.text)
+        reading.unsaved = self.viewer.loss_warning()
         if reading != self._reading:
             self._reading = reading
             self._on_reading(reading)

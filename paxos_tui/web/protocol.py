@@ -69,12 +69,14 @@ class Reading(msgspec.Struct, tag="reading"):
         title: its number and title.
         paragraphs: the text of its page.
         news: the last move and the status message, which are only read out.
+        unsaved: the warning that `q` would give about the lab's moves, or "".
     """
 
     lesson: str = ""
     title: str = ""
     paragraphs: list[str] = []
     news: list[str] = []
+    unsaved: str = ""
 
 
 MAX_BUTTONS: Final = 12

@@ -49,6 +49,7 @@ FILES: Final = {
     "terminal.js": _STATIC / "terminal.js",
     "buttons.js": _STATIC / "buttons.js",
     "scrolling.js": _STATIC / "scrolling.js",
+    "leaving.js": _STATIC / "leaving.js",
     "lesson.js": _STATIC / "lesson.js",
     "touch.css": _STATIC / "touch.css",
     "xterm.css": xterm.STYLESHEET,

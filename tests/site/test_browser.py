@@ -599,6 +599,100 @@ async def test_a_paste_over_reloaded_code_keeps_it(site, tmp_path, is_first_open
             assert await earlier_versions(tab) == [work]
 
 
+QUESTION = "document.querySelector('dialog').open"
+HOLDS_BACK_CLOSING = "!dispatchEvent(new Event('beforeunload', {cancelable: true}))"
+
+
+async def make_moves(page):
+    for move in range(1, 11):
+        await press(page, "1")
+        await see(page, rf"move {move}\b")
+    await see_hint(page, "Move 10", "#announcer")
+
+
+async def asks_and_stays(page):
+    await see(page, "Branch A of the lab has 10 unsaved moves. Leave anyway?")
+    await press(page, "escape")
+    await holds(page, f"!{QUESTION} && document.activeElement.closest('#terminal') !== null")
+
+
+async def test_no_way_out_of_a_lab_discards_its_moves_without_a_question(site, tmp_path):
+    (code := tmp_path / "mine.py").write_text("# mine")
+    async with visit(tmp_path, f"{site}#grade") as page:
+        await opened(page, "#grade")
+        await click(page, "nav a[href='#live']")
+        await see(page, "is primary")
+        await press(page, "O")
+        await see(page, "time stands still")
+        await make_moves(page)
+        for view in ("course", "grade", "live"):
+            await click(page, f"nav a[href='#{view}']")
+            await asks_and_stays(page)
+        for file in (code, ROOT / "tests/tui/traces/gap.jsonl"):
+            await choose(page, file)
+            await asks_and_stays(page)
+        for script in ("history.back()", "location.hash = 'single'"):
+            await page.evaluate(script)
+            await asks_and_stays(page)
+            await opened(page, "#live")
+        await click(page, "nav a[href='#course']")
+        await page.evaluate("document.activeElement.blur()")  # Escape must not reach the console
+        await asks_and_stays(page)
+        assert await page.evaluate(HOLDS_BACK_CLOSING)
+        await choose(page, ROOT / "LICENSE")
+        await holds(page, QUESTION)
+        await press(page, "enter")
+        await see_hint(page, "The file cannot be opened")
+        await see(page, "move 10")
+        await click(page, "nav a[href='#course']")
+        await holds(page, QUESTION)
+        await press(page, "enter")
+        await opened(page, "#lesson=")
+        await click(page, "nav a[href='#lab']")
+        await opened(page, "#lab=")
+
+
+async def test_the_menu_asks_about_a_branch_that_is_not_shown_and_not_saved(site, tmp_path):
+    async with visit(tmp_path, f"{site}#lab") as page:
+        await opened(page, "#lab=")
+        await make_moves(page)
+        await press(page, "backspace 2")
+        await see(page, "branch B, move 10")
+        await press(page, "S")
+        await see_hint(page, "Downloading", "#announcer")
+        await click(page, "nav a[href='#course']")
+        await opened(page, "#lesson=")  # only one move of branch A was unsaved
+        await click(page, "nav a[href='#lab']")
+        await opened(page, "#lab=")
+        await make_moves(page)
+        await press(page, "backspace " * 10 + "2")
+        await see(page, r"branch B, move 1\b")
+        await click(page, "nav a[href='#course']")
+        await asks_and_stays(page)
+
+
+async def test_back_and_q_ask_once_about_the_moves_after_a_counterexample(site, tmp_path):
+    async with visit(tmp_path, f"{site}#grade") as page:
+        await opened(page, "#grade")
+        await grade(page, variant(REPEATED_PROMISE))
+        await see(page, "NOT SAFE")
+        await click(page, "#counterexample")
+        await see(page, "is the cause: ")
+        await page.press("End")
+        async with asyncio.timeout(120):
+            while not await page.evaluate(HOLDS_BACK_CLOSING):
+                await press(page, "1")
+                await asyncio.sleep(0.3)
+        await page.evaluate("history.back()")
+        await holds(page, "document.activeElement.value === 'leave'")
+        await press(page, "escape")
+        await holds(page, "document.activeElement.closest('#terminal') !== null")
+        await press(page, "q")
+        await see(page, "Quit anyway")
+        await press(page, "q")
+        await see(page, "Open the counterexample")
+
+
 @asynccontextmanager
 async def grader_with_worker(root, folder, script):
     """Open the grader, with `script` in place of Python."""

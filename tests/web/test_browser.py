@@ -139,6 +139,30 @@ async def test_a_lesson_is_solved_by_taps_and_a_reload_keeps_the_buttons(tmp_pat
             assert not await phone.has_soft_keyboard()
 
 
+async def test_the_menu_asks_before_it_discards_the_moves_of_a_lab(tmp_path):
+    to_course = "document.querySelector('nav a').click()"
+    with server(tmp_path / "class") as process:
+        async with chromium(tmp_path / "chromium", Tab) as browser:
+            tab = await browser.open(await browser.new_profile(tmp_path), process.link)
+            await tab.give_name("Ann")
+            await tab.expect("lesson 1 ")
+            await tab.evaluate("document.querySelector('nav a[href$=lab]').click()")
+            await tab.expect("what can happen next")
+            for move in range(1, 11):
+                await tab.press("1")
+                await tab.expect_page(f"Move {move}:", "#announcer")
+            await tab.evaluate(to_course)
+            await tab.expect_page("10 unsaved moves. Leave anyway?")
+            await tab.press("Escape")
+            await tab.reload()
+            await tab.expect_page("Move 10:", "#announcer")
+            await tab.evaluate(to_course)
+            await tab.expect_page("10 unsaved moves. Leave anyway?")
+            await tab.press("Enter")
+            await tab.expect("lesson 1 ")
+    assert tab.errors == []
+
+
 @pytest.mark.parametrize("is_private", [False, True])
 async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private):
     question = COURSE.find("majority").scenario.question

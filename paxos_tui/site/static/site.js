@@ -3,6 +3,7 @@
 import built from "./built.js";
 import { openGrader } from "./grader.js";
 import { Guide } from "./guide.js";
+import { confirmLeaving, followedLink } from "./leaving.js";
 import { ROOM_FOR_TEXT } from "./lesson.js";
 import { Notice } from "./notice.js";
 import { Progress } from "./progress.js";
@@ -62,10 +63,11 @@ const buttons = openButtons(terminal, frame);
 shareScrolling(terminal, frame);
 const showReading = readingView($("#reading"), $("#announcer"));
 /** @type {Reading} */
-let reading = { title: "", paragraphs: [], news: [] };
+let reading = { title: "", paragraphs: [], news: [], unsaved: "" };
 let view = ""; // the one that was opened
 let address = ""; // of what is shown now, if it has one
 let beforeFile = { view, address }; // of the console that goes on if a file cannot be opened
+let editorURL = ""; // from which the counterexample was opened
 /** @type {Grader | null} */
 let grader = null;
 /** @type {Promise<Grader | void> | null} */
@@ -123,9 +125,15 @@ const python = new Python({
     grader?.showVerdict(verdict);
     route();
   },
-  closed: () =>
-    view === "counterexample" ? history.back() : showSetback("The console has closed."),
-  refused: (reason) => notice.showMessage(`This cannot be opened. ${reason}`),
+  closed() {
+    reading.unsaved = "";
+    if (view === "counterexample") history.back();
+    else showSetback("The console has closed.");
+  },
+  refused(reason) {
+    reading.unsaved = "";
+    notice.showMessage(`This cannot be opened. ${reason}`);
+  },
   unreadable([reason, isStillOpen]) {
     const text = `The file cannot be opened: ${reason}. ${FILE_KINDS}`;
     if (!isStillOpen) return showSetback(text);
@@ -306,19 +314,47 @@ async function open(name, argument = "", files = []) {
   }
 }
 
+/** Returns the warning about the moves that end with the console, or "". */
+function unsavedMoves() {
+  return python.isRunning && view !== "grade" && !notice.isBusy ? reading.unsaved : "";
+}
+
+/** Returns whether the console may end, after a question if that loses moves. */
+async function mayLeave() {
+  const isConfirmed = await confirmLeaving(unsavedMoves());
+  if (!isConfirmed) terminal.focus();
+  return isConfirmed;
+}
+
+/** @param {MouseEvent} click */
+async function onLinkClick(click) {
+  const link = followedLink(click, "a[href^='#']");
+  if (!link) return;
+  click.preventDefault();
+  if (!(await mayLeave())) return;
+  reading.unsaved = ""; // or the hashchange would ask again
+  const hash = link.hash;
+  // The address that is already shown would cause no hashchange.
+  if (hash === location.hash) route();
+  else location.hash = hash;
+}
+
+/**
+ * Opens the address that the browser has gone to, or returns to the old one if the visitor stays.
+ * @param {string} oldURL
+ * @param {string} newURL
+ */
+async function followHistory(oldURL, newURL) {
+  if (!(await mayLeave())) return history.pushState(null, "", oldURL);
+  // The event comes later than the click, so `showAddress` may have overwritten the new address.
+  if (location.href !== newURL) history.replaceState(null, "", newURL);
+  route();
+}
+
 function route() {
   if (notice.awaitsChoice && location.hash === "#live" && notice.dismiss()) return; // it is open
   const [[name, argument] = ["live"]] = new URLSearchParams(location.hash.slice(1));
   open(name.toLowerCase(), argument);
-}
-
-/**
- * The event comes later than the click, so `showAddress` may have overwritten the new address.
- * @param {HashChangeEvent} event
- */
-function onHashChange({ newURL }) {
-  if (location.href !== newURL) history.replaceState(null, "", newURL);
-  route();
 }
 
 async function copyLink() {
@@ -348,9 +384,10 @@ async function openFiles() {
   const files = [...(fileInput.files ?? [])];
   fileInput.value = ""; // so that the same file can be chosen again
   const code = files.find(({ name }) => /\.py(\.txt)?$/i.test(name));
+  if (!files.length || !(await mayLeave())) return;
   if (code) return openCode(code);
   beforeFile = { view, address };
-  if (files.length) open("file", "", files);
+  open("file", "", files);
 }
 
 /** @param {File} file */
@@ -368,7 +405,8 @@ async function openCode(file) {
 
 // The counterexample has no address of its own, but Back has to lead to the editor.
 function openCounterexample() {
-  history.pushState(null, "", location.hash);
+  editorURL = location.href;
+  history.pushState(null, "", editorURL);
   open("counterexample");
 }
 
@@ -377,16 +415,14 @@ terminal.onResize(({ cols, rows }) => python.sendIfRunning("resize", [cols, rows
 ROOM_FOR_TEXT.onchange = ({ matches }) => python.sendIfRunning("shows_text", matches);
 mirrorScreen(terminal, $("#mirror"));
 document.addEventListener("visibilitychange", reportVisibility);
-addEventListener("hashchange", onHashChange);
-addEventListener(
-  "popstate",
-  () => view === "counterexample" && location.hash.startsWith("#grade") && route(),
-);
-// A link to the address that is already shown causes no hashchange.
-addEventListener("click", ({ target }) => {
-  const link = target instanceof Element ? target.closest("a[href^='#']") : null;
-  if (link?.getAttribute("href") === location.hash) route();
+addEventListener("hashchange", ({ oldURL, newURL }) => followHistory(oldURL, newURL));
+addEventListener("popstate", () => {
+  if (view !== "counterexample" || location.href !== editorURL) return;
+  // After this event the browser resets the focus, which a question needs.
+  setTimeout(() => followHistory(editorURL, editorURL));
 });
+addEventListener("beforeunload", (event) => unsavedMoves() && event.preventDefault());
+addEventListener("click", onLinkClick);
 $("#text").addEventListener("toggle", requestLogText);
 setInterval(requestLogText, LOG_TEXT_MS);
 $("#counterexample").onclick = openCounterexample;

@@ -1,6 +1,7 @@
 // The page of `paxos-tui serve`: joins the terminal to its connection, and shows what happens to it.
 
 import { Connection } from "./connection.js";
+import { confirmLeaving, followedLink } from "./leaving.js";
 import { ROOM_FOR_TEXT } from "./lesson.js";
 import { mirrorScreen, readingView } from "./reader.js";
 import { openButtons } from "./buttons.js";
@@ -40,6 +41,7 @@ if (buttons) await new Promise((resolve) => new ResizeObserver(resolve).observe(
 const showReading = readingView($("#reading"), $("#announcer"));
 let { lesson } = frame.dataset;
 let hasUnsavedProgress = false;
+let unsavedMoves = "";
 
 /** @param {string} text */
 function warn(text) {
@@ -86,7 +88,10 @@ const connection = new Connection(() => ({ ...size(), view: frame.dataset.view, 
   },
   message(kind, content) {
     if (kind === "download") download(content);
-    if (kind === "reading") showReading(content);
+    if (kind === "reading") {
+      showReading(content);
+      unsavedMoves = content.unsaved;
+    }
     if (kind === "buttons") buttons?.show(content);
     if (kind === "unsaved") {
       hasUnsavedProgress = true;
@@ -102,6 +107,7 @@ const connection = new Connection(() => ({ ...size(), view: frame.dataset.view, 
   ended(code) {
     if (code === FULL) return location.reload();
     showNotice(ENDINGS[code] + (hasUnsavedProgress ? "" : " Your finished lessons are kept."));
+    unsavedMoves = "";
     frame.inert = true;
     again.hidden = false;
     again.focus();
@@ -113,6 +119,13 @@ terminal.onResize(() => send("resize", size()));
 ROOM_FOR_TEXT.onchange = reportScreen;
 mirrorScreen(terminal, $("#mirror"));
 
+addEventListener("click", async (click) => {
+  const link = followedLink(click, "nav a:not([aria-current])");
+  if (!link) return;
+  click.preventDefault();
+  if (await confirmLeaving(unsavedMoves)) location.assign(link.href);
+  else terminal.focus();
+});
 again.addEventListener("click", () => location.reload());
 addEventListener("keydown", ({ key, target }) => {
   if (key === "Enter" && target === document.body && !again.hidden) again.click();

@@ -2,7 +2,7 @@
 
 /** @import { Terminal } from "@xterm/xterm" */
 
-/** @typedef {{ title: string, paragraphs: string[], news: string[], log?: string[] }} Reading */
+/** @typedef {{ title: string, paragraphs: string[], news: string[], unsaved: string, log?: string[] }} Reading */
 
 const MIRROR_MS = 300;
 

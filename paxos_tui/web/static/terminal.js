@@ -105,7 +105,9 @@ function keepFocus(terminal) {
       event.altKey ||
       ["Tab", "Shift"].includes(event.key)
     );
-    if (isTyping && event.target === document.body && !terminal.element?.closest("[inert]")) {
+    const isCovered =
+      terminal.element?.closest("[inert]") || document.querySelector("dialog[open]");
+    if (isTyping && event.target === document.body && !isCovered) {
       terminal.focus();
       if (!terminal.textarea?.dispatchEvent(new KeyboardEvent("keydown", event)))
         event.preventDefault();

@@ -1,0 +1,36 @@
+// The question before a page ends a console whose lab has unsaved moves.
+// It uses neither `confirm` nor a form, since an iframe's sandbox may block both.
+
+const dialog = Object.assign(document.createElement("dialog"), { className: "card" });
+dialog.setAttribute("aria-labelledby", "question");
+dialog.innerHTML = `<p id="question"></p>
+<button value="leave">Leave</button>
+<button value="stay" class="quiet">Stay</button>`;
+for (const button of dialog.querySelectorAll("button")) {
+  button.onclick = () => dialog.close(button.value);
+}
+document.querySelector("#view")?.append(dialog);
+
+/**
+ * Returns whether the visitor wants to leave. Enter says yes and Escape no, as after `q`.
+ * @param {string} warning the sentence about the moves, or "" if there is nothing to ask
+ * @returns {Promise<boolean>}
+ */
+export async function confirmLeaving(warning) {
+  if (!warning) return true;
+  dialog.children[0].textContent = `${warning} Leave anyway? In the lab, S saves a branch.`;
+  dialog.returnValue = "";
+  dialog.showModal();
+  await new Promise((resolve) => dialog.addEventListener("close", resolve, { once: true }));
+  return dialog.returnValue === "leave";
+}
+
+/**
+ * Returns the link that a click follows in this tab, if it matches `selector`.
+ * @param {MouseEvent} click
+ * @param {string} selector
+ */
+export function followedLink({ target, ctrlKey, metaKey, shiftKey }, selector) {
+  if (ctrlKey || metaKey || shiftKey || !(target instanceof Element)) return null;
+  return /** @type {HTMLAnchorElement | null} */ (target.closest(selector));
+}
