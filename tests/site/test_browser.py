@@ -724,6 +724,17 @@ async def test_a_verdict_is_marked_while_the_text_is_another(root, tmp_path):
         await holds(page, f"/^OUTDATED[^]*PASSED/.test({report})")
 
 
+async def test_the_menu_returns_to_the_exercise_that_was_open(root, tmp_path):
+    async with grader_with_worker(root, tmp_path, "") as page:
+        await page.evaluate("location.hash = 'grade=log'")
+        await see(page, "My Paxos, for a log")
+        await click(page, "nav a[href='#lab']")
+        await holds(page, "document.querySelector('#grader').hidden")
+        await click(page, "nav a[href='#grade']")
+        await opened(page, "#grade=log")
+        await see(page, "My Paxos, for a log")
+
+
 @pytest.mark.parametrize("script", ["", NO_STORAGE], ids=["storage", "no storage"])
 async def test_trying_again_loads_a_new_publication_and_keeps_the_code(root, tmp_path, script):
     public = shutil.copytree(root / "a/paxos", tmp_path / "public")

@@ -35,6 +35,7 @@ const MISSING =
   "A part of the site could not be loaded. Check the connection, and reload the page.";
 const OUTDATED = "The site has been updated, and has to load again. Your code and results stay.";
 const NOT_SAVED = "This browser lets the page save nothing, so your progress and code end with it.";
+const LAST_EXERCISE = "last exercise";
 const INTRODUCTION_SEEN = "introduction seen";
 /** @type {Record<string, string>} */
 const MENU_ENTRIES = {
@@ -80,6 +81,7 @@ const store = new Store({
   onRefused: () => Object.assign($("#warning"), { textContent: NOT_SAVED, hidden: false }),
 });
 restoreWork(store);
+let lastExercise = store.load(LAST_EXERCISE) ?? "value"; // another tab may have another one open
 const progress = new Progress(store, (statuses) => python.sendIfRunning("statuses", statuses));
 const notice = new Notice((isShown) => {
   frame.inert = isShown;
@@ -305,7 +307,9 @@ async function open(name, argument = "", files = []) {
     });
     grader = (await graderLoading) ?? null;
     if (!grader || view !== "grade") return;
-    grader.show(argument || "value");
+    lastExercise = argument || "value";
+    grader.show(lastExercise);
+    store.save(LAST_EXERCISE, lastExercise);
     notice.finish();
   } else {
     notice.showMessage(
@@ -333,10 +337,15 @@ async function onLinkClick(click) {
   click.preventDefault();
   if (!(await mayLeave())) return;
   reading.unsaved = ""; // or the hashchange would ask again
-  const hash = link.hash;
+  const hash = link.hash === "#grade" ? graderAddress() : link.hash;
   // The address that is already shown would cause no hashchange.
   if (hash === location.hash) route();
   else location.hash = hash;
+}
+
+/** Returns the address of the exercise that was open last. */
+function graderAddress() {
+  return lastExercise === "value" ? "#grade" : `#grade=${lastExercise}`;
 }
 
 /**
