@@ -23,7 +23,7 @@ from tests.site.hosts import Answer, faulty_host
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
 from tests.web.client import until
-from tests.web.phone import LESSON_TEXT, SIDEWAYS, UPRIGHT, on_phone
+from tests.web.phone import CENTRE, LESSON_TEXT, SIDEWAYS, UPRIGHT, on_phone
 
 pytestmark = [
     pytest.mark.slow,
@@ -87,6 +87,12 @@ async def click(page, selector):
     await page.evaluate(f"document.querySelector({selector!r}).click()")
 
 
+async def click_singly(page, selector):
+    """Click a button too long after its last click for a double click."""
+    await asyncio.sleep(0.6)
+    await click(page, selector)
+
+
 async def choose(page, path):
     field = await page.call("Runtime.evaluate", expression="document.querySelector('#files')")
     await page.call(
@@ -134,7 +140,7 @@ async def solve(page, name):
 
 async def grade(page, source):
     await page.evaluate(f"ace.edit('editor').setValue({json.dumps(source)}, -1)")
-    await click(page, "#grade")
+    await click_singly(page, "#grade")
 
 
 async def marked_line(page):
@@ -332,7 +338,7 @@ async def test_a_file_is_graded_and_kept_and_its_counterexample_opens(site, tmp_
         await opened(page, "#grade")
         await grade(page, variant({}))
         await see(page, "safety and progress: ")
-        await click(page, "#grade")
+        await click_singly(page, "#grade")
         await see(page, "Cancelled")
         await grade(page, variant(REPEATED_PROMISE))
         await see(page, "NOT SAFE")
@@ -351,7 +357,7 @@ async def test_a_file_is_graded_and_kept_and_its_counterexample_opens(site, tmp_
         assert await page.evaluate("ace.edit('editor').getValue()") == variant(REPEATED_PROMISE)
         await page.evaluate("location.hash = 'grade=log'")
         await see(page, r"My Paxos, for a .*log")
-        await click(page, "#grade")
+        await click_singly(page, "#grade")
         await see(page, "verdict  STUCK")
         assert await page.evaluate("document.querySelector('#counterexample').hidden")
 
@@ -457,7 +463,7 @@ async def test_a_long_verdict_begins_on_the_screen_at_every_size(root, tmp_path)
             await opened(phone, "#grade")
             for width, height in sizes:
                 await resize(phone, (width, height))
-                await click(phone, "#grade")
+                await click_singly(phone, "#grade")
                 await see_hint(phone, "NOT SAFE", "#report")
                 assert 0 <= await phone.evaluate(first_line) < height - 50, (width, height)
                 await phone.evaluate(f"{report}.scrollTop = 9999")
@@ -724,6 +730,33 @@ async def test_a_verdict_is_marked_while_the_text_is_another(root, tmp_path):
         await holds(page, f"/^OUTDATED[^]*PASSED/.test({report})")
 
 
+async def double_click(page, selector):
+    """Make a slow double click with the mouse, whatever comes to lie under it in between."""
+    point = await page.evaluate(f"{CENTRE}({selector!r})")
+    for count in (1, 2):
+        for kind in ("mousePressed", "mouseReleased"):
+            await page.call(
+                "Input.dispatchMouseEvent", type=kind, button="left", clickCount=count, **point
+            )
+        await asyncio.sleep(0.6)
+
+
+async def double_tap(page, selector):
+    """Click twice at once, without the count that a mouse gives its clicks."""
+    await page.evaluate(f"document.querySelector({selector!r}).click();" * 2)
+
+
+async def test_a_double_click_grades_or_cancels_once(root, tmp_path):
+    label = "document.querySelector('#grade').textContent"
+    async with grader_with_worker(root, tmp_path, "") as page:
+        await double_click(page, "#grade")
+        assert await page.evaluate(label) == "Cancel"
+        await double_click(page, "#grade")
+        assert await page.evaluate(label) == "Grade"
+        await double_tap(page, "#grade")
+        assert await page.evaluate(label) == "Cancel"
+
+
 async def test_the_menu_returns_to_the_exercise_that_was_open(root, tmp_path):
     async with grader_with_worker(root, tmp_path, "") as page:
         await page.evaluate("location.hash = 'grade=log'")
@@ -733,6 +766,15 @@ async def test_the_menu_returns_to_the_exercise_that_was_open(root, tmp_path):
         await click(page, "nav a[href='#grade']")
         await opened(page, "#grade=log")
         await see(page, "My Paxos, for a log")
+
+
+@pytest.mark.parametrize("press_twice", [double_click, double_tap])
+async def test_a_double_click_on_next_fails_no_primary(site, tmp_path, press_twice):
+    async with visit(tmp_path, f"{site}#live") as page:
+        await see_hint(page, "is CHOSEN", "#guide")
+        await press_twice(page, "#proceed")
+        await see(page, "work-3")
+        assert "is the primary" in await page.evaluate("document.querySelector('#guide').innerText")
 
 
 @pytest.mark.parametrize("script", ["", NO_STORAGE], ids=["storage", "no storage"])
@@ -769,7 +811,7 @@ async def test_the_guide_leads_to_the_course_and_then_stays_away(site, tmp_path)
     async with visit(tmp_path, f"{site}#live") as page:
         for text in ("is CHOSEN", "is the primary", "took over, and"):
             await see_hint(page, text, "#guide")
-            await click(page, "#proceed")
+            await click_singly(page, "#proceed")
         await opened(page, "#lesson=")
         await reload(page, "#live")
         await opened(page, "#live")

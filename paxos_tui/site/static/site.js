@@ -1,6 +1,7 @@
 // The page of the site: opens the view that its address names, and keeps the address up to date.
 
 import built from "./built.js";
+import { countDoubleClickOnce } from "./clicks.js";
 import { openGrader } from "./grader.js";
 import { Guide } from "./guide.js";
 import { confirmLeaving, followedLink } from "./leaving.js";
@@ -432,6 +433,8 @@ addEventListener("popstate", () => {
 });
 addEventListener("beforeunload", (event) => unsavedMoves() && event.preventDefault());
 addEventListener("click", onLinkClick);
+countDoubleClickOnce($("#proceed"));
+countDoubleClickOnce($("#grade"));
 $("#text").addEventListener("toggle", requestLogText);
 setInterval(requestLogText, LOG_TEXT_MS);
 $("#counterexample").onclick = openCounterexample;
