@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 import shutil
 import threading
 from contextlib import asynccontextmanager
@@ -675,6 +676,29 @@ async def test_the_menu_asks_about_a_branch_that_is_not_shown_and_not_saved(site
         await see(page, r"branch B, move 1\b")
         await click(page, "nav a[href='#course']")
         await asks_and_stays(page)
+
+
+async def test_the_manuals_sandbox_lets_a_visitor_leave_a_lab_and_open_the_manual(site, tmp_path):
+    manual = (ROOT / "docs/reference/site.md").read_text(encoding="utf-8")
+    [sandbox] = re.findall("`(allow-scripts [^`]*)`", manual)
+    frame = f'<iframe src="{site}#lab" sandbox="{sandbox}" width="100%" height="700"></iframe>'
+    find = "frames[0].document.querySelector"
+    async with open_page(tmp_path, f"{site}../") as page:
+        await holds(page, "document.querySelector('a')?.href")
+        await page.evaluate(f"document.write({frame!r}); document.close()")
+        await holds(page, f"{find}('#mirror')?.innerText.includes('move 0')")
+        await page.evaluate("frames[0].terminal.focus()")
+        for move in range(1, 11):
+            await press(page, "1")
+            await holds(page, f"{find}('#announcer').textContent.includes('Move {move}:')")
+        await page.evaluate(f"{find}('nav [href$=grade]').click()")
+        await page.evaluate(f"{find}('dialog[open] [value=leave]').click()")
+        await holds(page, "frames[0].location.hash === '#grade'")
+        link = f"{find}('[target=_blank]').click()"
+        await page.call("Runtime.evaluate", expression=link, userGesture=True)
+        async with asyncio.timeout(120):
+            while "paxos-manual" not in str(await page.call("Target.getTargets")):
+                await asyncio.sleep(0.1)
 
 
 async def test_back_and_q_ask_once_about_the_moves_after_a_counterexample(site, tmp_path):
