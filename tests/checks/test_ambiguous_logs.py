@@ -305,18 +305,9 @@ def test_files_that_are_joined_in_two_encodings_are_not_safe(other):
     assert "only a part of it is in UTF-16" in judged_plain([start, rest]).why_unchecked
 
 
-@pytest.mark.parametrize("key", ["slot", "fromInstance", "from_slot", "LogIndex", "inst"])
-def test_the_report_names_the_field_that_a_promise_has_for_its_instance(key):
-    promise = promised("a", 2, None)[0] | {"pid": 7, key: 1}
-    judgement = judged_plain([promise, *accepted("ab", 1)])
-    assert judgement.verdict == "violated"
-    assert f"line 1 covers all instances, because {key!r} is" in judgement.plain.possible_causes
-
-
 @pytest.mark.parametrize(
     "fields", [{}, {"slots": [1]}, {"slot": 1, "instance": 0}, {"slot": 1, "from_instance": 0}]
 )
-def test_the_report_names_no_field_that_cannot_be_the_missing_instance(fields):
+def test_a_field_that_cannot_be_the_missing_instance_excuses_no_violation(fields):
     judgement = judged_plain([promised("a", 2, None)[0] | fields, *accepted("ab", 1)])
     assert judgement.verdict == "violated"
-    assert "is not read" not in judgement.plain.possible_causes

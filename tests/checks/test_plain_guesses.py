@@ -10,7 +10,7 @@ import pytest
 
 from paxos_engine import judge_trace
 from tests.checks.foreign_logs import judged_plain, outcome
-from tests.checks.plain_logs import accepted, decided, overruled, promised, random_lines
+from tests.checks.plain_logs import accepted, chosen, decided, overruled, promised, random_lines
 from tests.trace.other_program import HEADER, encoded
 from tests.work_budget import seeds
 
@@ -112,3 +112,68 @@ def test_any_other_values_can_be_safe(values):
 def test_emptied_values_hide_no_other_finding():
     assert judged_plain(overruled(old={}, new=None)).verdict == "violated"
     assert "no quorum" in judged_plain(accepted("a", 1, {}) + decided("a", {})).why_unchecked
+
+
+# --- a promise whose instance has another name ---------------------------------------------------
+
+
+def promise_with(**fields):
+    return [promised("a", 2, None)[0] | {"pid": 7} | fields]
+
+
+@pytest.mark.parametrize("key", ["slot", "fromInstance", "from_slot", "LogIndex", "inst"])
+@pytest.mark.parametrize("instance", [1, "1", 1.0, -1])
+def test_a_violation_that_rests_on_an_unread_field_is_not_checked(key, instance):
+    judgement = judged_plain(promise_with(**{key: instance}) + accepted("ab", 1))
+    assert judgement.verdict == "not checked"
+    assert judgement.why_unchecked.startswith(f"line 1: the verdict depends on whether {key!r}")
+
+
+@pytest.mark.parametrize(
+    ("fields", "verdict"),
+    [({"instance": 1}, "safe"), ({"from_instance": 1}, "safe"), ({"from_instance": 0}, "violated")],
+)
+def test_each_advice_about_an_unread_field_gives_a_verdict(fields, verdict):
+    assert judged_plain(promise_with(slot=1, **fields) + accepted("ab", 1)).verdict == verdict
+
+
+def test_either_of_two_fields_may_be_the_instance():
+    why = judged_plain(promise_with(log_index=0, slot=1) + accepted("ab", 1)).why_unchecked
+    assert "'log_index' or 'slot'" in why
+
+
+@pytest.mark.parametrize(
+    ("lines", "kind"),
+    [
+        (promise_with(slot=0) + accepted("a", 1), "accepted lower"),
+        (promise_with(slot="9" * 5_000) + accepted("a", 1), "accepted lower"),
+        (promise_with(slot=1) + accepted("a", 1, instance=None), "accepted lower"),
+        (promise_with(slot=1) + promised("b", 2, None) + accepted("ab", 1), "accepted lower"),
+        (promise_with(slot=1) + accepted("ab", 1) + accepted("c", 2, "y"), "overrules chosen"),
+    ],
+    ids=["its own slot", "no instance", "a single decree", "another promise", "another rule"],
+)
+def test_a_violation_that_holds_either_way_is_the_only_one(lines, kind):
+    assert [found.kind for found in judged_plain(lines).violations] == [kind]
+
+
+@pytest.mark.parametrize(
+    ("promise", "below"),
+    [
+        ({"ballot": 2}, promised("a", 1)),
+        ({"ballot": [1, 2]}, accepted("a", [1, 1])),
+    ],
+    ids=["a promise", "a vote in the same round"],
+)
+def test_a_departure_is_not_checked_only_if_it_rests_on_an_unread_field(promise, below):
+    def judged(slot, **options):
+        vote = accepted("b", promise["ballot"])
+        return judged_plain(promise_with(slot=slot, **promise) + below + vote, **options)
+
+    assert judged(1).why_unchecked.startswith("line 1: the verdict depends on whether 'slot'")
+    assert outcome(judged(0)) == "departs"
+    assert judged(1, votes_only=True).verdict == "safe"
+
+
+def test_an_unread_field_leaves_a_safe_log_safe():
+    assert judged_plain(chosen() + promise_with(slot=1)).verdict == "safe"

@@ -13,7 +13,6 @@ from typing import Final, TypeAlias
 from paxos_engine.checks.judgement import Proof
 from paxos_engine.checks.voting.records import Ballot, Finding
 from paxos_engine.roles.events import Violation
-from paxos_engine.trace.recording.forms import quoted
 from paxos_engine.trace.recording.plain.lines import (
     ACCEPTED,
     DECIDED,
@@ -68,10 +67,6 @@ _CAUSES_OF_LOWER_BALLOT: Final = (
     "\n- logging votes that are copied from a peer or the disk"
     "\n- logging a received message or a refusal as promised or accepted"
 )
-_UNREAD_INSTANCE: Final = (
-    "\nThe promise in {place} covers all instances, because {key} is not read. If that field limits"
-    ' the promise, call it "instance" or "from_instance".'
-)
 _CAUSES_OF_OTHER_VALUE: Final = (
     "A node changes its own value ({earlier} and {later}). Besides a bug, the possible causes are a"
     " lost disk, and several runs in one log."
@@ -88,7 +83,6 @@ class PlainEvidence:
 
     def __init__(self, log: PlainLog, findings: Sequence[Finding]) -> None:
         self._has_instances = log.has_instances
-        self._unread_instance = log.unread_instance
         self._finding = findings[0]
         self._lines: dict[int, tuple[PlainLocation, PlainLine]] = {}  # by position
         self._ballots: dict[Ballot, dict[tuple[str, str], _Cell]] = {}  # by event and node
@@ -134,11 +128,7 @@ class PlainEvidence:
         later, _ = self._lines[finding.record.position]
         is_step_back = finding.record.ballot < finding.other.ballot
         causes = _CAUSES_OF_LOWER_BALLOT if is_step_back else _CAUSES_OF_OTHER_VALUE
-        text = causes.format(earlier=earlier, later=later)
-        if is_step_back and self._has_instances and self._unread_instance:
-            place, key = self._unread_instance
-            text += _UNREAD_INSTANCE.format(place=place, key=quoted(key))
-        return text
+        return causes.format(earlier=earlier, later=later)
 
     def table(self) -> list[list[str]]:
         """Return the rows of the table: the nodes, each ballot's promises and votes, decisions."""

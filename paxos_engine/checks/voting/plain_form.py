@@ -76,7 +76,7 @@ def judge_plain_log(
     size = assumed_size(log, acceptors, phase2)
     larger = None if acceptors else size_with_deciders(log, size, phase2)
     judgement = _judgement_of(log, *size)
-    reading, ambiguity = Readings(log, *size).certain()
+    reading, ambiguity = Readings(log, *size, votes_only=votes_only).certain()
     judgement.agreed = reading.rules.chosen
     judgement.why_unchecked = judgement.why_unchecked or ambiguity
     if reading.violations:
@@ -105,7 +105,7 @@ def judge_plain_log(
 def _stays_violated(log: PlainLog, reading: Reading, larger: ClusterSize) -> bool:
     if any(finding.kind not in QUORUM_KINDS for finding in reading.violations):
         return True
-    other, _ = Readings(log, *larger).certain()
+    other, _ = Readings(log, *larger, votes_only=True).certain()
     return bool(other.violations)
 
 

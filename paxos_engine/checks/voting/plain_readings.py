@@ -8,6 +8,7 @@ A log is safe or violated only if these open questions make no difference:
 - Are values that differ only in the address of an object copies of one value?
 - In a log without instances, does another field hold them?
 - Does a promise with both `instance` and `from_instance` cover one instance, or a range?
+- Does a field such as `slot` limit a promise that has neither?
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from typing import Final
 
 from paxos_engine.checks.safety import MAX_VIOLATIONS
 from paxos_engine.checks.voting.plain_evidence import SINGLE_DECREE
-from paxos_engine.checks.voting.records import DISAGREEMENT_KINDS, Finding, Record
+from paxos_engine.checks.voting.records import DISAGREEMENT_KINDS, PROMISE_KINDS, Finding, Record
 from paxos_engine.checks.voting.rules import VotingRules
 from paxos_engine.trace.recording.forms import quoted
 from paxos_engine.trace.recording.plain.lines import (
@@ -30,6 +31,7 @@ from paxos_engine.trace.recording.plain.lines import (
     PlainLine,
     PlainLocation,
     is_integer,
+    unread_instances,
 )
 from paxos_engine.trace.recording.plain.log import PlainLog
 from paxos_engine.trace.recording.plain.object_values import shares_objects, without_addresses
@@ -63,13 +65,16 @@ class Readings:
         log: the log.
         acceptors: how many there are.
         phase2: how many votes choose a value.
+        votes_only: whether departures from the paper are only warnings.
     """
 
-    def __init__(self, log: PlainLog, acceptors: int, phase2: int) -> None:
+    def __init__(self, log: PlainLog, acceptors: int, phase2: int, *, votes_only: bool) -> None:
         self._log = log
         self._acceptors = acceptors
         self._phase2 = phase2
+        self._votes_only = votes_only
         self._ignores_addresses = False
+        self._limits_promises = False
         self._split_nodes: dict[str, list[str]] = {}  # the acceptors with several files
         for node, files in log.acceptors.items():
             all_files = sorted({*files, *log.deciders.get(node, ())})
@@ -79,6 +84,10 @@ class Readings:
     def certain(self) -> tuple[Reading, str]:
         """Return a reading with only certain violations, and why the log cannot be safe, or ""."""
         reading = self._read()
+        broken_promises = self._broken_promises(reading)
+        if self._log.unread_instance and broken_promises:
+            self._limits_promises = True
+            reading = self._read()
         if reading.violations and self._may_have_copies():
             self._ignores_addresses = True
             reading = self._read()
@@ -99,7 +108,17 @@ class Readings:
                 f"{place}: promised has both 'instance' and 'from_instance'. Leave out 'instance'"
                 " if it covers all instances from there on, or else 'from_instance'"
             )
+        is_excused = self._limits_promises and broken_promises != self._broken_promises(reading)
+        if is_excused and not (doubt or reading.violations):
+            doubt = self._doubt_about_unread_instance()
         return reading, doubt
+
+    def _broken_promises(self, reading: Reading) -> set[str]:
+        """Return the kinds of finding that go below a promise, and count for the verdict."""
+        findings = list(reading.violations)
+        if not self._votes_only:
+            findings += [*reading.rules.steps_back(), *reading.rules.below_rank.values()]
+        return {finding.kind for finding in findings if finding.kind in PROMISE_KINDS}
 
     def _may_have_copies(self) -> bool:
         """Return whether one value may be logged with several addresses."""
@@ -155,13 +174,20 @@ class Readings:
         elif line.event == DECIDED:
             rules.decide(instance, record)
         elif line.event == PROMISED:
-            # If its two fields disagree, there is no instance that the promise certainly covers.
-            if line.rival_from_instance in (None, line.instance):
-                rules.promise(record, *self._log.span(line))
+            self._feed_promise(rules, line, record)
         elif line.node in self._log.acceptors or len(self._log.acceptors) < self._acceptors:
             rules.vote(instance, record)
         else:  # a lookalike of a node that cannot be an acceptor
             rules.propose(instance, record)
+
+    def _feed_promise(self, rules: VotingRules, line: PlainLine, record: Record) -> None:
+        """Feed a promise for what it certainly covers, which is nothing if its fields disagree."""
+        limits = set(unread_instances(line).values()) if self._limits_promises else set()
+        if len(limits) == 1:
+            (instance,) = limits
+            rules.promise(record, instance, instance)
+        elif not limits and line.rival_from_instance in (None, line.instance):
+            rules.promise(record, *self._log.span(line))
 
     def _collect(self, reading: Reading) -> None:
         """Move the findings of the rules into the reading."""
@@ -224,6 +250,15 @@ class Readings:
             f"{place}: {subject} has the fields of a {_NOUNS[line.event]}, and the verdict depends"
             f' on whether it is one. If so, write "event": "{line.event}". If not, leave such lines'
             ' out, or give a message a "to" or "from"'
+        )
+
+    def _doubt_about_unread_instance(self) -> str:
+        assert self._log.unread_instance is not None
+        place, keys = self._log.unread_instance
+        return (
+            f"{place}: the verdict depends on whether {keys} limits this promise. If so, call it"
+            ' "instance", or "from_instance" if the promise covers all later ones too. If not,'
+            ' write "from_instance": 0 in every such promise'
         )
 
     def _doubt_about_instances(self, reading: Reading) -> str:

@@ -77,6 +77,9 @@ VALUE_KINDS: Final = (
 )
 """The findings that rest on two values being different."""
 
+PROMISE_KINDS: Final = ("accepted lower", "accepted lower rank", "promised lower")
+"""The findings that a promise for fewer instances could refute."""
+
 QUORUM_KINDS: Final = ("two values", "overrules chosen", "learned another")
 """The violations that a larger quorum could refute."""
 

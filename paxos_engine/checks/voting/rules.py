@@ -46,6 +46,7 @@ class VotingRules:
             those of one process do. It may become False at any time.
         process_of: the process of each node. A node that is not listed is a process of its own.
         chosen: the number of instances with a chosen value.
+        below_rank: by round, the first vote below a promise of that round, until it is ranked.
     """
 
     def __init__(
@@ -55,6 +56,7 @@ class VotingRules:
         self.is_ordered = True
         self.process_of: Mapping[str, str] = {}
         self.chosen = 0
+        self.below_rank: dict[Ballot, Finding] = {}
         self.instances = Instances()
         self._acceptor_count = acceptors
         self._quorum = quorum
@@ -62,7 +64,6 @@ class VotingRules:
         self._leaders = frozenset(leaders)
         self._acceptors: dict[str, AcceptorPromises] = defaultdict(AcceptorPromises)
         self._ranked_rounds: set[Ballot] = set()  # those that some acceptor has promised twice
-        self._below_rank: dict[Ballot, Finding] = {}  # by round, until that round is ranked
         self._steps_back: dict[tuple[str, Ballot], Finding] = {}  # by kind and shared round
 
     # --- the records ---------------------------------------------------------------------
@@ -144,7 +145,7 @@ class VotingRules:
 
     def open_findings(self) -> Iterator[Finding]:
         """Yield what is wrong if the log ends here and lacks nothing. None of it is a proof."""
-        yield from self._below_rank.values()
+        yield from self.below_rank.values()
         if self.is_ordered:
             return
         for instance, state in self.instances:
@@ -232,7 +233,7 @@ class VotingRules:
         round_ = _shared_round(held, vote)
         if round_ and round_ not in self._ranked_rounds:
             finding = Finding("accepted lower rank", instance, vote, held)
-            self._below_rank.setdefault(round_, finding)
+            self.below_rank.setdefault(round_, finding)
         else:
             self.findings.append(Finding("accepted lower", instance, vote, held))
 
@@ -248,7 +249,7 @@ class VotingRules:
             return
         if round_ := _shared_round(held, promise):
             self._ranked_rounds.add(round_)
-            if finding := self._below_rank.pop(round_, None):
+            if finding := self.below_rank.pop(round_, None):
                 self.findings.append(finding._replace(kind="accepted lower"))
 
     # --- rules 2 and 3: values -----------------------------------------------------------

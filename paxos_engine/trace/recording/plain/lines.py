@@ -225,15 +225,21 @@ def read_plain_line(line: bytes) -> PlainLine | OtherLine:
     return read
 
 
-def unread_instance_key(line: PlainLine, text: bytes) -> str:
-    """Return a key that may be meant to limit a promise for all instances, as `text` spells it."""
+def unread_instances(line: PlainLine) -> dict[str, int]:
+    """Return the fields that may be meant to limit a promise for all instances."""
     if line.event != PROMISED or line.instance is not None or line.from_instance is not None:
-        return ""
-    for key, content in line.raw.items():
-        if _LIKE_INSTANCE.search(key) and is_integer(content):
-            written_keys = text.decode(errors="replace").split('"')
-            return next((written for written in written_keys if written.lower() == key), key)
-    return ""
+        return {}
+    fields = {}
+    for key in filter(_LIKE_INSTANCE.search, line.raw):
+        with suppress(ValueError):
+            fields[key] = _instance(line.raw[key])
+    return {key: instance for key, instance in fields.items() if instance is not None}
+
+
+def written_key(key: str, text: bytes) -> str:
+    """Return a key in the letter case that it has in the `text` of its line."""
+    written_keys = text.decode(errors="replace").split('"')
+    return next((written for written in written_keys if written.lower() == key), key)
 
 
 def is_integer(content: object) -> bool:

@@ -29,7 +29,8 @@ from paxos_engine.trace.recording.plain.lines import (
     WrappedEventError,
     is_own_event,
     read_plain_line,
-    unread_instance_key,
+    unread_instances,
+    written_key,
 )
 from paxos_engine.trace.recording.plain.object_values import has_address
 from paxos_engine.trace.recording.plain.received_messages import (
@@ -62,7 +63,7 @@ class PlainLog:
         deciders: the same for decisions.
         values: those of the votes and decisions.
         ambiguous_promise: the first promise with a `rival_from_instance`.
-        unread_instance: the first promise with an `unread_instance_key`, and that key.
+        unread_instance: the first promise with `unread_instances`, and their keys in words.
         first_address: the first line whose value seems to hold the address of an object.
         has_instances: False for a single decree.
         wrapping: the logger's fields that hold the events, if they are wrapped.
@@ -207,8 +208,9 @@ class PlainLog:
             self._sender_fields[field] += 1
         if line.ballot and (problem := self._ballots.add(line, place)):
             self._note(place, problem)
-        if not self.unread_instance and (key := unread_instance_key(line, text)):
-            self.unread_instance = (place, key)
+        if not self.unread_instance and (keys := unread_instances(line)):
+            names = (quoted(written_key(key, text)) for key in keys)
+            self.unread_instance = (place, " or ".join(names))
         if not self.first_address and has_address(line.value):
             self.first_address = place
         if line.rival_from_instance is not None:
@@ -269,6 +271,8 @@ class PlainLog:
                 self._note(place, f"{quoted(name)} is no known event: {advice}")
 
     def _check_instances(self) -> None:
+        if not self.has_instances:
+            self.unread_instance = None  # in a single decree, nothing limits a promise
         if self.has_instances and self._without_instance:
             problem = "'instance' is missing, although other lines have one"
             self._note(self._without_instance, f"{problem}: only a promise may leave it out")
