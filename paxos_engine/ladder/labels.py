@@ -310,7 +310,7 @@ def _request(row: Row, messages: list[RowMessage], at: int) -> Iterator[LabelPar
     notes: dict[str, str] = {}
     for message in messages:
         if isinstance(message.body, Redirect):
-            notes[message.sender] = _redirect_text(message.sender, message.body.primary)
+            notes[message.sender] = _redirect_text(message.sender, message.body)
         elif message.fate_at(at) != "lost":
             notes.pop(message.to, None)
         elif message.why in DOWN_REASONS or message.to in row.setting.down:
@@ -323,8 +323,11 @@ def _request(row: Row, messages: list[RowMessage], at: int) -> Iterator[LabelPar
         yield LabelPart(fate_phrase(row, "lost", len(lost), at), "why", "")
 
 
-def _redirect_text(leader: str, primary: str | None) -> str:
-    """Describe a redirect from `leader` to `primary`."""
+def _redirect_text(leader: str, redirect: Redirect) -> str:
+    """Describe a redirect from `leader`."""
+    if redirect.held:
+        return f"{leader} waits for an earlier command"
+    primary = redirect.primary
     if primary is None:  # it knows none, or its log is full
         return f"{leader} names no primary"
     return f"{leader} is working on it" if primary == leader else f"{leader} redirects to {primary}"
@@ -332,9 +335,7 @@ def _redirect_text(leader: str, primary: str | None) -> str:
 
 def _redirect(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
     """Yield the label of a redirect row."""
-    parts = [
-        _redirect_text(e.sender, e.body.primary) for e in messages if isinstance(e.body, Redirect)
-    ]
+    parts = [_redirect_text(e.sender, e.body) for e in messages if isinstance(e.body, Redirect)]
     yield LabelPart(parts[-1], "what")
     if row.count > 1:
         yield LabelPart(f"for {row.count:,} commands", "count", "")

@@ -316,7 +316,8 @@ class Requests(Struct, frozen=True, gc=False):
 class Redirect(Struct, frozen=True, gc=False):
     """A leader sends a client to the primary.
 
-    A primary that names itself acknowledges that the command is already pending.
+    A primary that names itself acknowledges that the command is already pending. With `held`, a
+    follower that has forwarded the command names itself too.
     """
 
     client: str

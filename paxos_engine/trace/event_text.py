@@ -192,6 +192,8 @@ def decision_text(entry: ev.Entry, nack_causes: NackCauses) -> str:
             text = f"answers {event.number} with a nack, because it has {verb} {event.promised}"
         case ev.Learned():
             text = f"concludes that {value_text(event.value)} is chosen in #{event.instance}"
+        case ev.Applied(early=True):
+            text = f"skips {value_text(event.command)} in #{event.instance}, where it is too early"
         case ev.Applied(duplicate_of=None):
             text = f"applies {value_text(event.command)} in #{event.instance}"
         case ev.Applied():
@@ -230,13 +232,8 @@ def _template(event: ev.Event, fields: Mapping[str, Any]) -> str:
             return "sends {to} {message}" + _message_template(body, fields)
         case ev.Promised():
             return "promises {number}{for_instances}|, and reports " + _reports_template(fields)
-        case ev.Applied(expired=True):
-            return _SKIPS + "its session has expired"
-        case ev.Applied(duplicate_of=int()):
-            return _SKIPS + "it counts as a duplicate"
-        case ev.Applied(result=result):
-            returned = "" if result is None else "| with result {result!r}"
-            return "applies {command}| in instance {instance}" + returned + "| (state hash {state})"
+        case ev.Applied():
+            return _applied_template(event)
         case ev.SnapshotMade(kind):
             verb = "installs" if kind == "installed" else "takes"
             return verb + " a snapshot after instance {applied}| (state hash {state})"
@@ -252,6 +249,17 @@ def _template(event: ev.Event, fields: Mapping[str, Any]) -> str:
             return "is missing events| ({reason}) here"
     name = f"{event.name} over" if getattr(event, "over", False) else event.name
     return SENTENCES.get(name, event.name)
+
+
+def _applied_template(event: ev.Applied) -> str:
+    if event.expired:
+        return _SKIPS + "its session has expired"
+    if event.early:
+        return _SKIPS + "an earlier command is missing"
+    if event.duplicate_of is not None:
+        return _SKIPS + "it counts as a duplicate"
+    returned = "" if event.result is None else "| with result {result!r}"
+    return "applies {command}| in instance {instance}" + returned + "| (state hash {state})"
 
 
 def _message_template(body: msg.Message, fields: Mapping[str, Any]) -> str:
@@ -270,6 +278,8 @@ def _message_template(body: msg.Message, fields: Mapping[str, Any]) -> str:
             return "|: {command}"
         case msg.Reply():
             return " to command {sequence}|: {result!r:.60}"
+        case msg.Redirect(held=True):
+            return "|: command {sequence} waits for an earlier one"
         case msg.Redirect(primary=str()):
             return " to {primary}"
     return ""

@@ -212,7 +212,7 @@ def _step(event: ev.Event, received: msg.Message | None) -> str:
             return f"refuses {refused} with a nack that names {event.promised}"
         case ev.Learned():
             return f"learns {_value(event.value)} for #{event.instance}"
-        case ev.Applied(command=Command(opens_session=False) as command, duplicate_of=None):
+        case ev.Applied(command=Command(opens_session=False) as command, took_effect=True):
             return (
                 f"applies {_value(command)} in #{event.instance} with the result {event.result!r}"
             )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Container, Iterator
+from collections.abc import Container, Iterator, Sequence
 from typing import Final
 
 from rich.cells import cell_len
@@ -22,6 +22,7 @@ SHARE: Final = "n%"
 """Stands for the percentages of stretches in the legend."""
 
 DUPLICATE_REMARKS: Final = ("a duplicate: does nothing", "duplicate: no effect", "duplicate")
+EARLY_REMARKS: Final = ("too early: does nothing here", "too early: no effect", "too early")
 DIVIDED_REMARKS: Final = ("open: proposal numbers differ", "open: numbers differ", "numbers differ")
 
 NEARBY_INSTANCES: Final = 10
@@ -208,7 +209,11 @@ def _label(
         text, remark = _open_label(view, instance, width)
         return _value_with_remark(text, "accepted", remark, "gap", width)
     if isinstance(value, Command) and value in view.done_before(instance):
-        return _duplicate_label(value_label(value, rivals), width)
+        return _skipped_label(value_label(value, rivals), DUPLICATE_REMARKS, width)
+    if early := view.chosen_early(instance):
+        count = "" if isinstance(value, Command) else f"{len(early):,} "
+        remarks = [count + remark for remark in EARLY_REMARKS]
+        return _skipped_label(value_label(value, rivals), remarks, width)
     under = view.chosen_number(instance)
     if not view.known_by(instance) and not view.is_incomplete(instance):
         remark = "chosen, but no leader knows"
@@ -248,10 +253,10 @@ def _candidate_text(view: ClusterView, instance: int) -> Quoted:
     return Quoted(f"{value_label(candidate, rival_values(view, instance))}?")
 
 
-def _duplicate_label(text: str, width: int) -> list[Part]:
-    """Label a command that was applied before. Without its remark it would seem to run twice."""
-    fitting = (it for it in DUPLICATE_REMARKS if cell_len(text) + 2 + len(it) <= width)
-    remark = next(fitting, DUPLICATE_REMARKS[-1])
+def _skipped_label(text: str, remarks: Sequence[str], width: int) -> list[Part]:
+    """Label a command that has no effect here. Without a remark it would seem to run twice."""
+    fitting = (it for it in remarks if cell_len(text) + 2 + len(it) <= width)
+    remark = next(fitting, remarks[-1])
     free = max(1, width - 2 - len(remark))
     value = text if cell_len(text) <= free else fit(text, free)
     return clipped([Part(value, "strong"), Part("  "), Part(remark, "dim")], width)

@@ -53,6 +53,7 @@ def test_the_recorded_traces_fill_every_table_of_a_view() -> None:
         "_gaps.unlisted",  # see test_holes.py
         "_gaps._unlisted_at",  # see test_gap_ranges.py
         "matrix.duplicates",
+        "matrix.early",
         "matrix.conflicts",
     }  # which the next tests have
     assert set(_tables(ClusterView())) - filled == missing
@@ -79,6 +80,17 @@ def test_a_command_that_is_chosen_again_is_so_in_the_copy_alone() -> None:
     copy.apply(Entry(2, 0.2, "L1", Applied(3, y, "ok", "", duplicate_of=2)))
     assert copy.done_before(3) == {x: 1, y: 2}
     assert original.done_before(3) == {x: 1}
+
+
+def test_a_command_that_is_too_early_is_so_in_the_copy_alone() -> None:
+    original = ClusterView()
+    original.apply(Entry(0, 0.0, "cluster", Header(("A1",), ("L1",), (1, 1), "multi", 0, {})))
+    x = Command("C1", 2, "x")
+    y = Command("C1", 3, "y")
+    original.apply(Entry(1, 0.1, "L1", Applied(3, x, "", "", more=True, early=True)))
+    copy = original.copy()
+    copy.apply(Entry(2, 0.2, "L1", Applied(3, y, "", "", early=True)))
+    assert (original.chosen_early(3), copy.chosen_early(3)) == ({x}, {x, y})
 
 
 def _tables(view: ClusterView) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import NamedTuple
 
 from paxos_engine.roles.values import Command, ProposalNumber, Value
@@ -141,6 +141,11 @@ class HistoryView:
         """
         matrix = self._matrix_of(instance)
         return matrix.duplicates.get(instance, {}) if matrix else {}
+
+    def chosen_early(self, instance: int) -> Collection[Command]:
+        """Return the commands without effect in `instance`, because earlier ones were missing."""
+        matrix = self._matrix_of(instance)
+        return matrix.early.get(instance, ()) if matrix else ()
 
     def known_by(self, instance: int) -> int:
         """Return how many leaders have learned `instance`."""

@@ -123,6 +123,7 @@ class Matrix:
         # extra chosen values
         self.conflicts: dict[int, list[tuple[ProposalNumber, Value]]] = {}
         self.duplicates: dict[int, dict[Command, int]] = {}  # instance -> command -> original
+        self.early: dict[int, set[Command]] = {}  # instance -> commands skipped as early
         self.version = 0
         self.complete_from = 0  # events about lower instances may be missing
         self.coverage = Coverage()
@@ -146,6 +147,7 @@ class Matrix:
         clone.coverage = self.coverage.copy()
         clone.conflicts = {instance: list(others) for instance, others in self.conflicts.items()}
         clone.duplicates = {instance: done.copy() for instance, done in self.duplicates.items()}
+        clone.early = {instance: skipped.copy() for instance, skipped in self.early.items()}
         clone._cells = {node: cells.copy() for node, cells in self._cells.items()}
         clone._ranges = {node: ranges.copy() for node, ranges in self._ranges.items()}
         clone._unsynced_ranges = {node: new.copy() for node, new in self._unsynced_ranges.items()}
@@ -329,9 +331,12 @@ class Matrix:
             self.coverage.mark(node, event.instance, is_held=True)
 
     def applied(self, event: Applied) -> None:
-        """Record an applied command if it was suppressed as a duplicate."""
+        """Record an applied command if it was skipped as a duplicate, or as early."""
         if event.duplicate_of is not None and event.command is not None:
             self.duplicates.setdefault(event.instance, {})[event.command] = event.duplicate_of
+            self.version += 1
+        elif event.early and event.command is not None:
+            self.early.setdefault(event.instance, set()).add(event.command)
             self.version += 1
 
     def applied_noop(self, node: str, instance: int) -> None:
@@ -453,7 +458,7 @@ class Matrix:
         self.chosen.drop_before(instance)
         for cells in self._cells.values():
             cells.drop_before(instance)
-        tables: list[dict[int, Any]] = [self.duplicates, self.conflicts, self._asked]
+        tables: list[dict[int, Any]] = [self.duplicates, self.early, self.conflicts, self._asked]
         for table in tables:
             for old in [number for number in table if number < instance]:
                 del table[old]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
@@ -34,6 +34,7 @@ class InstanceFacts(NamedTuple):
         chosen: how many leading `values` are chosen; more than one is a safety violation.
         holders: the state of every node.
         duplicates: duplicate command -> the instance that applied it, or 0 if unknown.
+        early: the commands that were skipped, because earlier ones were missing.
     """
 
     state: str
@@ -41,6 +42,7 @@ class InstanceFacts(NamedTuple):
     chosen: int = 0
     holders: tuple[Holder, ...] = ()
     duplicates: Mapping[Command, int] = _NONE
+    early: Collection[Command] = ()
 
 
 def facts_of(view: ClusterView, instance: int, glyphs: Glyphs = GLYPHS) -> InstanceFacts:
@@ -72,6 +74,7 @@ def facts_of(view: ClusterView, instance: int, glyphs: Glyphs = GLYPHS) -> Insta
         len(view.chosen_values(instance)),
         holders,
         dict(view.done_before(instance)),
+        frozenset(view.chosen_early(instance)),
     )
 
 
@@ -124,7 +127,7 @@ def _value_lines(value: Value, count: int, facts: InstanceFacts) -> Iterator[Par
     leads = count == 1 and has_votes
     status = "chosen" if chosen else "highest vote" if leads else "not chosen"
     yield from _heading(f"value{name}, {status}", _kind(value))
-    for line in lines_of(value, facts.duplicates):
+    for line in lines_of(value, facts.duplicates, facts.early):
         yield Part(f"  {line}\n", "chosen" if chosen else "accepted")
 
 
@@ -149,12 +152,15 @@ def _kind(value: Value) -> str:
     return "1 command" if isinstance(value, Command) else "no-op"
 
 
-def lines_of(value: Value, duplicates: Mapping[Command, int] = _NONE) -> Iterator[str]:
+def lines_of(
+    value: Value, duplicates: Mapping[Command, int] = _NONE, early: Collection[Command] = ()
+) -> Iterator[str]:
     """Yield one line per command in `value`: client, sequence number and full operation.
 
     Args:
         value: a chosen or proposed value.
         duplicates: see `InstanceFacts`.
+        early: likewise.
     """
     commands = value.commands if isinstance(value, Batch) else (value,)
     for command in commands:
@@ -165,6 +171,8 @@ def lines_of(value: Value, duplicates: Mapping[Command, int] = _NONE) -> Iterato
             done = duplicates.get(command)
             where = f"instance {done}" if done else "an earlier instance"
             no_effect = "" if done is None else f"  (no effect: already applied in {where})"
+            if command in early:
+                no_effect = "  (no effect: an earlier command is missing)"
             yield f"{command.client}#{command.sequence}  {operation}{no_effect}"
         else:
             yield "no-op: it fills the instance, and does nothing"

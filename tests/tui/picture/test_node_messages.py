@@ -55,6 +55,7 @@ def promise(number, first=1, reported=()):
         (msg.Requests((X, X, X)), "3 requests to L1"),
         (msg.Rejoin(2), "rejoin to L1"),
         (msg.Redirect("C1", 1, "L2"), "to L1: L2 is working on it"),
+        (msg.Redirect("C1", 1, "L2", held=True), "to L1: L2 waits for an earlier command"),
         (msg.PreVoteReply(SECOND, 5), "to L1: last heard L1"),
         (msg.PreVoteReply(ZERO, 0), "to L1: has heard no primary"),
         (msg.Decision(FIRST, ((2, 4),)), "to L1: #2…4 chosen"),

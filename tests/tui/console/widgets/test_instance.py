@@ -138,6 +138,17 @@ async def test_a_command_that_was_chosen_twice_is_seen_to_have_been_done_once() 
         assert "C1#5  incr n  (no effect: already applied in instance 1)" in await read(console)
 
 
+@pytest.mark.parametrize(
+    ("value", "remark"), [(BATCH.commands[0], "  too early"), (BATCH, "  1 too early")], ids=str
+)
+async def test_a_command_that_was_chosen_too_early_is_seen_to_have_no_effect(value, remark) -> None:
+    skipped = ("L1", Applied(1, BATCH.commands[0], "", "a", early=True))
+    async with open_trace(trace(*votes(value, "A1", "A2"), skipped)) as console:
+        (row,) = console.rows("instances", 120)
+        assert remark in row
+        assert (await read(console)).count("(no effect: an earlier command is missing)") == 1
+
+
 def test_of_a_batch_only_the_commands_are_without_effect_that_were_done_before() -> None:
     first, second, _ = BATCH.commands
     details = list(lines_of(BATCH, {first: 3, second: 0}))
