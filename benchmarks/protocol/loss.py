@@ -37,7 +37,7 @@ Measure: TypeAlias = Callable[[str, int], float]
 
 
 class LossyWorld(World):
-    """A simulated cluster with one client on a faulty network.
+    """A simulated cluster with one ordered client on a faulty network.
 
     Args:
         network: the name of a fault profile.
@@ -52,7 +52,7 @@ class LossyWorld(World):
         self.answered = 0
         plan = SimulationPlan(
             seed,
-            ProtocolConfig(seed=seed),
+            ProtocolConfig(seed=seed, in_order=True),
             faults=PROFILES[network],
             acts=tuple(PlannedFault(0.0, "fail", (name,)) for name in failed),
             asks=(PlannedCommand(0.0, "C1", "incr n"),) * commands,

@@ -21,6 +21,7 @@ from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.simulation.plan import PlannedFault
 
 REPEATS_EVERYTHING: Final = replace(THREE_HOSTS, revision=3)
+ORDERED: Final = replace(THREE_HOSTS, in_order=True)
 MBIT: Final = 10_000
 """With any bandwidth, the simulator loses single datagrams, as a real network does."""
 
@@ -108,7 +109,7 @@ def compare(
         worlds = (WideWorld(round_trip, replace(config, seed=seed)) for seed in seeds)
         return mean(situation(world, write_of(size), BURSTS[size]) for world in worlds)
 
-    seconds = mean_seconds(THREE_HOSTS)
+    seconds = mean_seconds(ORDERED)
     return {RATIO: seconds / mean_seconds(REPEATS_EVERYTHING), "s": seconds}
 
 
