@@ -8,6 +8,7 @@ from __future__ import annotations
 import argparse
 import time
 from collections.abc import Iterator
+from itertools import groupby
 
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
 from paxos_engine.simulation.campaign import Tally
@@ -33,6 +34,7 @@ AT_MOST = {
     "first-reply": THREE_CLAIMS,
     "most-common": THREE_CLAIMS,
     "apply-twice": 16,
+    "apply-early": 19,
     "count-old-promise": 19,
     "no-floor": 16,
 }
@@ -102,14 +104,12 @@ def _short_ones(rule: WrongRule, begin: int) -> Iterator[int]:
     yield first.seed
     tally = Tally()
     tried = {first.seed}
-    batches = first.seed // BATCH
-    for outcome in failures(rule, first.seed):
-        if outcome.seed // BATCH > batches:
-            batches = outcome.seed // BATCH
-            shortest = {seed for _, seed in tally.failures[first.violation.rule].shortest}
-            yield from sorted(shortest - tried)
-            tried |= shortest
-        tally.take(outcome)
+    for _, batch in groupby(failures(rule, first.seed), lambda outcome: outcome.seed // BATCH):
+        for outcome in batch:
+            tally.take(outcome)
+        shortest = {seed for _, seed in tally.failures[first.violation.rule].shortest}
+        yield from sorted(shortest - tried)
+        tried |= shortest
 
 
 if __name__ == "__main__":

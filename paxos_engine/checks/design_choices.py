@@ -25,6 +25,7 @@ from paxos_engine.checks.history import (
     APPLIED_ONCE,
     LEARNED_IS_CHOSEN,
     ONE_ANSWER,
+    SUBMISSION_ORDER,
     VOTERS_ARE_QUORUM,
 )
 from paxos_engine.checks.numbers import ONE_OWNER, ONE_USE
@@ -51,6 +52,7 @@ OUR_RULES: Final = {
     NOT_INVENTED: "A node may raise its promise, or apply more of its log, as it restarts.",
     VOTERS_ARE_QUORUM: "A leader need not name all voters, as long as the value is chosen.",
     APPLIED_ONCE: "Paxos itself does not notice that a command was chosen twice.",
+    SUBMISSION_ORDER: "Paxos itself keeps no order between the commands of a client.",
     ONE_ANSWER: "Every replica may answer.",
     COVERED: "A node may drop any decided instance.",
     new_disks.SILENT: "",

@@ -108,7 +108,7 @@ def _is_related(earlier: Entry, entry: Entry) -> bool:
         case ev.Proposed() as one, ev.Proposed() as other:
             return (one.number, one.instance) == (other.number, other.instance)
         case ev.Applied() as one, ev.Applied() as other:
-            return one.instance == other.instance or _same_command(one, other)
+            return one.instance == other.instance or (not one.early and _same_command(one, other))
         case (ev.Submitted() | ev.Answered()) as one, ev.Answered() as other:
             return (one.client, one.sequence) == (other.client, other.sequence)
         case (ev.Promised() | ev.AcceptedValue()) as one, (

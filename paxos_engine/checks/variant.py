@@ -39,6 +39,7 @@ from paxos_engine.checks.history import (
     LEARNED_IS_CHOSEN,
     ONE_ANSWER,
     SAME_PREFIX,
+    SUBMISSION_ORDER,
     VOTERS_ARE_QUORUM,
 )
 from paxos_engine.checks.invariants import INVARIANTS
@@ -48,7 +49,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import KINDS
 from paxos_engine.roles.values import ProposalNumber, Value, commands_of, value_of
 
-_HISTORY_RULES: Final = (IN_ORDER, SAME_PREFIX, APPLIED_ONCE, ONE_ANSWER)
+_HISTORY_RULES: Final = (IN_ORDER, SAME_PREFIX, APPLIED_ONCE, SUBMISSION_ORDER, ONE_ANSWER)
 """The invariants of which every violation is a harm."""
 
 _ANSWER_KINDS: Final = ("not asked", "wrong result", "answer unsent")

@@ -88,6 +88,11 @@ class Command(Struct, frozen=True, gc=False):
         return f"{self.client}#{self.sequence} {self.value!r}"
 
 
+def opening_command(client: str, in_order: bool) -> Command:
+    """Return the command that opens a session for `client`."""
+    return Command(client, 0, "open session", oldest=int(in_order))
+
+
 class Batch(Struct, frozen=True, gc=False):
     """Two commands or more that one instance decides; they are applied in this order.
 

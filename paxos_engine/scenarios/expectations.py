@@ -173,4 +173,6 @@ def _format_applied(applied: Applied) -> str:
     text = value_text(applied.command)
     if applied.duplicate_of is not None:
         return f"{text} again"
+    if applied.early:
+        return f"{text} early"
     return f"{text} expired" if applied.expired else text

@@ -86,6 +86,7 @@ class Setup:
         batch: the maximum number of commands per instance.
         thrifty: send an accept to a quorum first, and to the others only after a timeout.
         distinguished: acceptors send votes only to the proposer, which announces decisions.
+        in_order: each client's commands take effect in the order of submission.
         snapshot_every: the number of instances between snapshots.
         page_bytes: the bytes of votes in one page of a promise. With 1, each vote gets a page.
         first_round: the round with which the leaders' proposal numbers begin.
@@ -115,6 +116,7 @@ class Setup:
     batch: int = 1
     thrifty: bool = False
     distinguished: bool = False
+    in_order: bool = field(default=False, kw_only=True)
     snapshot_every: int = 10_000
     page_bytes: int = field(default=PAGE_BYTES, kw_only=True)
     first_round: int = field(default=1, kw_only=True)
@@ -191,7 +193,8 @@ class Expectations:
         line: the line number in the file.
         history: the values that every leader that is up has applied, in order, without the
             instances that open a session. "no-op" is the no-op, "X again" a duplicate without
-            effect, and "X expired" a command whose session had expired.
+            effect, "X early" a command chosen too early, and "X expired" one whose session had
+            expired.
         chosen: the first value that the votes chose, by instance: `{ 3 = "X", 4 = "no-op" }`.
         answered: values whose client must have been told that they are chosen.
         unanswered: values whose client must not have been told so.

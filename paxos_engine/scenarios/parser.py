@@ -198,6 +198,7 @@ def _parse_setup(table: TomlTable) -> Setup:
         batch=table.number("batch", default.batch, 1, MAX_BATCH),
         thrifty=table.flag("thrifty"),
         distinguished=table.flag("distinguished"),
+        in_order=table.flag("in_order"),
         snapshot_every=table.number("snapshot_every", default.snapshot_every, 1, 1_000_000),
         page_bytes=table.number("page_bytes", default.page_bytes, 1, default.page_bytes),
         first_round=table.number("first_round", default.first_round, 1, 1_000_000),

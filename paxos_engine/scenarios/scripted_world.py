@@ -348,6 +348,7 @@ def plan_of(start: Setup, rules: Rules) -> SimulationPlan:
         batch=start.batch,
         thrifty=start.thrifty,
         distinguished=start.distinguished,
+        in_order=start.in_order,
         snapshot_every=start.snapshot_every,
         page_bytes=start.page_bytes,
         phase1=start.phase1,

@@ -23,7 +23,7 @@ TOPICS: Final = {
     "Leaders and partitions": ("S03", "S22", "S14", "S15", "S16", "S16b", "S16c"),
     "Gaps and snapshots": ("S07", "S24"),
     "New disks": ("S25b", "S25c", "S25"),
-    "Clients, retries and reads": ("S09", "S29", "S26", "S28", "S27"),
+    "Clients, retries and reads": ("S09", "S29", "S32", "S26", "S28", "S27"),
     "Bugs of 2009": ("M01", "M02"),
 }
 """The ids of all built-in scenarios, in the order in which to watch them."""

@@ -56,6 +56,7 @@ PATTERNS: Final[dict[str, str]] = {
     "a paused primary wakes beside another": "S26",
     "a client's commands change order": "S29",
     "a sync is slow": "S30",
+    "a command is chosen too early": "S32",
     "a promise is split into pages": "",
     "a value is proposed from a later page": "",
     "a leader catches up": "",
@@ -252,6 +253,8 @@ class PatternDetector:
     def _applied(self, node: str, event: ev.Applied) -> Iterator[str]:
         if event.duplicate_of is not None:
             yield "a duplicate is suppressed"
+        elif event.early:
+            yield "a command is chosen too early"
         elif isinstance(event.command, Command):
             last, instance, first_leader = self._highest.get(event.command.client, (0, 0, ""))
             # Follow only the first leader that applies the instance, through its whole batch.

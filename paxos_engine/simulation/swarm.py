@@ -12,10 +12,12 @@ from typing import Final
 
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.liveness_plans import for_liveness
 from paxos_engine.simulation.new_disks import NewDiskPlanner
+from paxos_engine.simulation.ordered_bursts import with_ordered_bursts
 from paxos_engine.simulation.plan import LATENCY, PlannedCommand, PlannedFault, SimulationPlan
 
 _STOPS: Final = ("fail", "pause", "crash", "power cut")
@@ -59,6 +61,9 @@ SLOW_DUEL_PROBABILITY: Final = 0.3
 
 DISTINGUISHED_PROBABILITY: Final = 0.2
 """Fraction of runs in which the proposer is the distinguished learner."""
+
+ORDERED_EVERY: Final = 8
+"""The last of each so many seeds has ordered clients, and bursts."""
 
 PAGE_SIZES: Final = (1, 1, 300, 600)
 """Bytes in a page of a promise: for one vote, about two and about five."""
@@ -114,6 +119,9 @@ def generate_plan(
         storm=duration,
         latency=_latency(seed, target),
     )
+    # A variant may answer reads without the log. An ordered session would wait for those for ever.
+    if seed % ORDERED_EVERY == ORDERED_EVERY - 1 and not isinstance(rules, Variant):
+        plan = with_ordered_bursts(plan, VALUES)
     if planner is not None:
         plan = planner.extend(plan)
     return for_liveness(plan) if liveness else plan

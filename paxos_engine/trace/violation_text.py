@@ -152,6 +152,7 @@ SENTENCES: Final = {
     "result differs": "{node} has another result< in #{instance}> than the leader that was first",
     "snapshot differs": "the snapshot of " + _DIFFERS,
     "applied twice": "{node} <applied|learned> {value} again,< in #{instance}>",
+    "overtaken": "{node} applied {value} after the later {other}",
     # --- answers, which the textbook case does not have ----------------------------------
     "answered twice": _ANSWERED + " a second time",
     "not asked": _ANSWERED + ", but not asked",

@@ -96,8 +96,8 @@ def _of_message(
     match body:
         case msg.Nack(number, instance, promised):
             return explain_nack(evidence, entry, instance, number, promised)
-        case msg.Redirect(client, sequence, primary):
-            return _redirect(evidence, entry, (client, sequence), primary)
+        case msg.Redirect():
+            return _redirect(evidence, entry, body)
         case msg.PreVote():
             title = because("asks who leads", [entry], leader=entry.node)
             return Explanation(title, (because("one hears it", leader=entry.node),))
@@ -143,21 +143,23 @@ def _of_several(evidence: Evidence, intervals: Sequence[tuple[int, int]]) -> Exp
     return _of_instance(evidence, next(disputed, intervals[-1][1]))
 
 
-def _redirect(
-    evidence: Evidence, entry: ev.Entry, command: tuple[str, int], primary: str | None
-) -> Explanation:
+def _redirect(evidence: Evidence, entry: ev.Entry, redirect: msg.Redirect) -> Explanation:
     """Explain why a leader has redirected a client, and whether the client still waits.
 
     The evidence may reach beyond the sending, so the leader's present state is no reason for it.
     """
     led = was_primary_at(evidence, entry)
-    if primary not in (None, entry.node):
+    primary = redirect.primary
+    if redirect.held:
+        kind = "held"
+    elif primary not in (None, entry.node):
         kind = "redirect"
     elif not led:
         kind = "no leader known"
     else:
         kind = "in hand" if primary else "cannot take it"
-    client, sequence = command
+    client = redirect.client
+    sequence = redirect.sequence
     fields = {"client": client, "command": command_text(sequence)}
     title = because(kind, [entry], leader=entry.node, other=primary, **fields)
     outcome = explain_command(evidence, client, sequence).title

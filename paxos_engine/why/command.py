@@ -9,6 +9,7 @@ from typing import Any
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, commands_of
 from paxos_engine.trace.view.cluster import AnswerLine
+from paxos_engine.trace.wording import listed
 from paxos_engine.why.client import client_id
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.false_decisions import answered_wrongly, applied_wrongly
@@ -73,7 +74,7 @@ def _value(evidence: Evidence, client: str, sequence: int) -> Command | str | No
     """Return the command or a label for it; None if the evidence never mentions it."""
     for _, submitted in evidence.of_command(client, sequence, ev.Submitted):
         return submitted.command
-    for _, applied in _applied(evidence, client, sequence):
+    for _, applied in evidence.of_command(client, sequence, ev.Applied):
         return applied.command
     if pending := evidence.view.pending.get((client, sequence)):
         return command_label(pending)
@@ -150,6 +151,7 @@ def _lifecycle(
         times = "once" if len(again) == 1 else f"{len(again)} times"
         yield because("asked again", entries, client=client, times=times)
     applied = _applied(evidence, client, sequence)
+    yield from _early_choices(evidence, client, sequence)
     first = next((found for found in applied if found[1].took_effect), None)
     if first is not None:
         _, event = first
@@ -179,9 +181,22 @@ def _lifecycle(
             return
 
 
+def _early_choices(evidence: Evidence, client: str, sequence: int) -> Iterator[Reason]:
+    """Name the instances in which the command was skipped as early, if any."""
+    skips: dict[int, ev.Entry] = {}
+    for entry, event in evidence.of_command(client, sequence, ev.Applied):
+        if event.early:
+            skips.setdefault(event.instance, entry)
+    if skips:
+        instances = listed([f"#{instance}" for instance in sorted(skips)])
+        yield because("was early", skips.values(), client=client, instances=instances)
+
+
 def _result(result: str | None) -> str:
     return UserText(result) if result else "nothing"
 
 
 def _applied(evidence: Evidence, client: str, sequence: int) -> list[tuple[ev.Entry, ev.Applied]]:
-    return list(evidence.of_command(client, sequence, ev.Applied))
+    """Return the events that settle the command. An early one leaves it open."""
+    found = evidence.of_command(client, sequence, ev.Applied)
+    return [(entry, event) for entry, event in found if not event.early]

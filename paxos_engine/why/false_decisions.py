@@ -80,7 +80,7 @@ def _applied(evidence: Evidence, instance: int) -> Iterator[Reason]:
 
 
 def applied_wrongly(evidence: Evidence, entry: ev.Entry, applied: ev.Applied) -> Reason | None:
-    """Report a command that was applied twice or wrongly deduplicated; else None."""
+    """Report a command that was applied twice, out of order or wrongly deduplicated; else None."""
     command = applied.command
     if command is None or command.opens_session or applied.expired or evidence.view.skipped:
         return None  # a client may open one session after the other
@@ -92,7 +92,32 @@ def applied_wrongly(evidence: Evidence, entry: ev.Entry, applied: ev.Applied) ->
         return because("applied twice", [earlier, entry], earlier=event.instance, **fields)
     if applied.duplicate_of is not None and evidence.is_whole and not _was_applied(evidence, entry):
         return because("never applied", [entry], **fields)
+    if applied.took_effect and _is_ordered(evidence, command):
+        return _overtaken(evidence, entry, applied.instance, command)
     return None
+
+
+def _overtaken(
+    evidence: Evidence, entry: ev.Entry, instance: int, command: Command
+) -> Reason | None:
+    """Report a command of an ordered session that took effect after the next one; else None."""
+    batch = commands_of(evidence.view.chosen_value(instance) or NOOP)
+    ahead = batch[: batch.index(command)] if command in batch else ()
+    for found, later in evidence.of_command(command.client, command.sequence + 1, ev.Applied):
+        is_ahead = (
+            later.command in ahead if later.instance == instance else later.instance < instance
+        )
+        if is_ahead and later.took_effect and found.node == entry.node:
+            fields = {"value": command, "other": later.command, "client": command.client}
+            place = {"leader": entry.node, "instance": instance, "earlier": later.instance}
+            return because("applied after a later one", [found, entry], **fields, **place)
+    return None
+
+
+def _is_ordered(evidence: Evidence, command: Command) -> bool:
+    """Return whether the entries show that the session of `command` was opened as ordered."""
+    openings = (event.command for _, event in evidence.about(command.session, ev.Applied))
+    return any(it and it.client == command.client and it.opens_ordered_session for it in openings)
 
 
 def _earlier_application(evidence: Evidence, entry: ev.Entry, command: Command) -> ev.Entry | None:
@@ -110,7 +135,7 @@ def _was_applied(evidence: Evidence, entry: ev.Entry) -> bool:
     command = getattr(entry.event, "command", None)
     assert isinstance(command, Command), "only commands are applied twice"
     applied = evidence.of_command(command.client, command.sequence, ev.Applied)
-    return any(found.seq < entry.seq and event.duplicate_of is None for found, event in applied)
+    return any(found.seq < entry.seq and event.took_effect for found, event in applied)
 
 
 def answered_wrongly(evidence: Evidence, entry: ev.Entry, answered: ev.Answered) -> Reason | None:

@@ -67,6 +67,7 @@ def explain_instance(evidence: Evidence, instance: int) -> Explanation:
         reasons += _outvoted(evidence, instance, number, value)
     reasons += _learners(evidence, instance, number, value)
     reasons += _duplicates(evidence, instance)
+    reasons += _early(evidence, instance)
     return Explanation(disagreement or title, (*broken, *reasons))
 
 
@@ -105,6 +106,17 @@ def _duplicates(evidence: Evidence, instance: int) -> Iterator[Reason]:
             applied = [e for e, a in evidence.about(instance, ev.Applied) if a.command == command]
             fields = {"instance": instance, "value": command, "earlier": earlier}
             yield because("done before", applied[:1], **fields)
+
+
+def _early(evidence: Evidence, instance: int) -> Iterator[Reason]:
+    """Name the command in `instance` that was skipped as early, or count them."""
+    commands = evidence.view.chosen_early(instance)
+    skips = [entry for entry, event in evidence.about(instance, ev.Applied) if event.early]
+    if len(commands) == 1:
+        (command,) = commands
+        yield because("early", skips[:1], instance=instance, value=command, client=command.client)
+    elif commands:
+        yield because("several early", skips[:1], instance=instance, count=len(commands))
 
 
 def _votes(

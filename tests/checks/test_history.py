@@ -13,13 +13,14 @@ from paxos_engine.checks.history import (
     LEARNED_IS_CHOSEN,
     ONE_ANSWER,
     SAME_PREFIX,
+    SUBMISSION_ORDER,
     VOTERS_ARE_QUORUM,
     ApplyOrderCheck,
     LearnerCheck,
     ReplyOnceCheck,
 )
 from paxos_engine.roles.events import Applied, Crashed, Restarted
-from paxos_engine.roles.values import Batch, commands_of
+from paxos_engine.roles.values import Batch, Command, commands_of, opening_command
 from tests.checks.histories import QUORUMS, History, cmd, n, rules
 
 X = cmd("x", 1)
@@ -114,6 +115,31 @@ def test_a_command_that_is_applied_in_two_instances_is_caught() -> None:
 
 def test_a_command_that_is_chosen_twice_is_applied_as_a_duplicate() -> None:
     assert not applying(History().apply("L1", 1, X).apply("L1", 2, X, duplicate_of=1))
+
+
+FIRST, SECOND, THIRD = (Command("C1", sequence, "x", 1, session=1) for sequence in (1, 2, 3))
+
+
+def session(in_order: bool) -> History:
+    return History().apply("L1", 1, opening_command("C1", in_order))
+
+
+@pytest.mark.parametrize(("in_order", "broken"), [(True, {SUBMISSION_ORDER}), (False, set())])
+def test_a_command_after_a_later_one_is_caught_only_in_an_ordered_session(
+    in_order: bool, broken: set[str]
+) -> None:
+    assert applying(session(in_order).apply("L1", 2, SECOND).apply("L1", 3, FIRST)) == broken
+    in_one_batch = session(in_order).apply("L1", 2, THIRD, more=True).apply("L1", 2, FIRST)
+    assert applying(in_one_batch) == broken
+
+
+def test_an_early_command_counts_neither_for_the_order_nor_as_applied() -> None:
+    history = session(in_order=True).emit("L1", Applied(2, SECOND, "", "s2", early=True))
+    assert not applying(history.apply("L1", 3, FIRST).apply("L1", 4, SECOND))
+
+
+def test_an_ordered_session_may_leave_out_a_command_that_was_given_up() -> None:
+    assert not applying(session(in_order=True).apply("L1", 2, FIRST).apply("L1", 3, THIRD))
 
 
 def test_a_command_whose_session_had_expired_is_not_applied() -> None:

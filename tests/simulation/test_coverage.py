@@ -150,6 +150,7 @@ EXAMPLES: dict[str, HistoryBuilder] = {
     "a compacted acceptor is asked": lambda h: h.send("A1", "L1", Compacted(ONE, 1, 5)),
     "a paused primary wakes beside another": woken,
     "a client's commands change order": lambda h: h.apply("L1", 1, Y).apply("L1", 2, X),
+    "a command is chosen too early": lambda h: h.emit("L1", ev.Applied(1, Y, "", "", early=True)),
     "a sync is slow": lambda h: h.emit("network", plan("every", disk_delay=0.5)).sync("A1"),
     "a leader catches up": lambda h: h.learn("L1", 1, X, source="catch-up"),
     "a snapshot is taken": lambda h: h.emit("L1", ev.SnapshotMade("taken", 1, "s1", 9)),
@@ -205,6 +206,7 @@ NEAR_MISSES: dict[str, HistoryBuilder] = {
         .emit("L1", ev.Lost("A1.1", "A1", "loss"))
     ),
     "a client's commands change order": lambda h: h.apply("L1", 1, X).apply("L1", 2, Y),
+    "a command is chosen too early": lambda h: h.apply("L1", 1, Y),
     "a sync is slow": lambda h: h.sync("A1"),
 }
 """Histories that come close to a pattern and do not match it."""

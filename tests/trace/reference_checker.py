@@ -210,8 +210,13 @@ class Stranger:
                 yield first(("applied", i), what) == what, "leaders apply the same history"
                 first(("result", i), {r["command"][:2]: r["result"] for r in rows if r["command"]})
                 done = [r for r in rows if r.get("duplicate_of") is None and not r.get("expired")]
-                for c in [r["command"] for r in done if r["command"] and r["command"][1]]:
-                    yield first(("done", *c[:2], c[3]), i) == i, "a command is applied once"
+                for c in [r["command"] for r in done if r["command"] and not r.get("early")]:
+                    if c[1]:
+                        yield first(("done", *c[:2], c[3]), i) == i, "a command is applied once"
+                    opens_ordered = not c[1] and c[4]
+                    if had := first(("order", c[0], c[3] or i), [0] if opens_ordered else None):
+                        yield c[1] in had or c[1] > max(had), "ordered commands keep their order"
+                        had.append(c[1])
             case "snapshot":
                 state, _ = by.get(("applied", e["applied"]), (e["state"], ()))
                 yield state == e["state"], "leaders apply the same history"

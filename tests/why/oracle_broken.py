@@ -180,15 +180,27 @@ def _applied_twice(moment: TracePrefix, given: SentenceFields) -> bool:
         if entry.node == given["leader"]
         and event.command == given["value"]
         and event.duplicate_of is None
+        and not event.early
     ]
     return {given["earlier"], given["instance"]} <= set(done)
+
+
+@confirms("applied after a later one")
+def _applied_after_a_later_one(moment: TracePrefix, given: SentenceFields) -> bool:
+    done = [
+        event.command
+        for entry, event in moment.all(ev.Applied)
+        if entry.node == given["leader"] and event.duplicate_of is None and not event.early
+    ]
+    value, other = given["value"], given["other"]
+    return value.sequence < other.sequence and done.index(other) < done.index(value)
 
 
 @confirms("never applied")
 def _never_applied(moment: TracePrefix, given: SentenceFields) -> bool:
     applied = [found for found in moment.all(ev.Applied) if found[1].command == given["value"]]
     passed = [(entry.node, event.instance) for entry, event in applied]
-    nobody = all(event.duplicate_of is not None for _, event in applied)
+    nobody = all(event.duplicate_of is not None or event.early for _, event in applied)
     return nobody and (given["leader"], given["instance"]) in passed
 
 

@@ -138,6 +138,18 @@ def _applied(moment: TracePrefix, given: SentenceFields) -> bool:
     return named == leaders if moment.is_whole else bool(named) and named <= leaders
 
 
+@confirms("was early")
+def _was_early(moment: TracePrefix, given: SentenceFields) -> bool:
+    key = (given["client"], given["sequence"])
+    early = {
+        event.instance
+        for _, event in moment.all(ev.Applied)
+        if event.early and event.command and (event.command.client, event.command.sequence) == key
+    }
+    named = {int(number) for number in re.findall(r"\d+", given["instances"])}
+    return named == early if moment.is_whole else named <= early
+
+
 @confirms("answer is missing")
 def _answer_is_missing(moment: TracePrefix, given: SentenceFields) -> bool:
     return bool(applied(moment, given)) and not command_events(moment, given, ev.Answered)
@@ -319,6 +331,13 @@ def _no_leader_known(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["other"] in (given["leader"], None) and False in led_then(moment, given)
 
 
+@confirms("held")
+def _held(moment: TracePrefix, given: SentenceFields) -> bool:
+    sent = (event.body for _, event in moment.all(ev.Sent))
+    held = {(it.client, f"command {it.sequence}") for it in sent if getattr(it, "held", False)}
+    return (given["client"], given["command"]) in held
+
+
 @confirms("in hand", "cannot take it")
 def _in_hand(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["other"] in (given["leader"], None) and True in led_then(moment, given)
@@ -433,12 +452,13 @@ def command_events(
 
 
 def applied(moment: TracePrefix, given: SentenceFields) -> list[tuple[ev.Entry, ev.Applied]]:
-    """Return when a command was applied."""
+    """Return when a command was applied, other than too early."""
     key = (given["client"], given["sequence"])
     return [
         (entry, event)
         for entry, event in moment.all(ev.Applied)
         if event.command and (event.command.client, event.command.sequence) == key
+        if not event.early
     ]
 
 

@@ -139,6 +139,8 @@ def says_contents(run: Run, text: str, group: Sequence[ev.Entry]) -> bool:
             return names_values(text, [v for _, v in entries]) and instances_in(text) == instances
         case msg.CatchUpRequest(first, last):
             return instances_in(text) == set(range(first, last + 1))
+        case msg.Redirect(sequence=sequence, held=True):
+            return f"command {sequence} waits" in text
         case msg.Redirect(primary=primary):
             return nodes_in(text) == ({primary} if primary else set())
     known = {str(getattr(body, name, "")) for name in ("number", "promised")}

@@ -272,6 +272,13 @@ def _done_before(moment: TracePrefix, given: SentenceFields) -> bool:
     return key in keys and any(event.duplicate_of == given["earlier"] for event in was)
 
 
+@confirms("early", "several early")
+def _early(moment: TracePrefix, given: SentenceFields) -> bool:
+    applied = moment.about(ev.Applied, given["instance"])
+    early = {event.command for _, event in applied if event.early}
+    return len(early) == given["count"] if "count" in given else early == {given["value"]}
+
+
 # --- what an open instance lacks -------------------------------------------------------------
 
 

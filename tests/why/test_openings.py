@@ -33,7 +33,7 @@ from tests.work_budget import one_in
 PER_KIND = 3
 """How many rows or events of each kind are asked about in one run."""
 
-SEEDS = range(8)
+SEEDS = range(9)
 
 OF_MESSAGES = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused)
 

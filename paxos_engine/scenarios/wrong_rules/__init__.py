@@ -203,9 +203,16 @@ _ALL: Final = (
     WrongRule(
         "highest-sequence",
         "a session remembers only the highest sequence number",
-        "commands that are outstanding together may be applied in any order (S29)",
+        "independent commands that are outstanding together may be applied in any order (S29)",
         "safety",
         Rules(log=clients.KeepsTheHighestSequence),
+    ),
+    WrongRule(
+        "apply-early",
+        "a command of an ordered session is applied although an earlier one is missing",
+        "a command that is chosen too early has no effect, and is proposed again (S32)",
+        "safety",
+        Rules(log=clients.AppliesEarly),
     ),
     WrongRule(
         "local-read",

@@ -1,4 +1,4 @@
-"""Wrong rules about client reads and duplicate detection.
+"""Wrong rules about client reads, duplicate detection and the order of commands.
 
 Each is a small subclass that overrides one rule, and is listed in `WRONG_RULES`.
 """
@@ -53,6 +53,14 @@ class KeepsTheHighestSequence(ReplicatedLog):
     def is_done(self, command: Command, session: Session) -> bool:
         """Compare with the highest sequence number only."""
         return command.sequence <= max(session.replies, default=0)
+
+
+class AppliesEarly(ReplicatedLog):
+    """Only the primary keeps an ordered session in order, by proposing it in order (S32)."""
+
+    def is_early(self, command: Command, session: Session) -> bool:
+        """Never skip a command."""
+        return False
 
 
 class AppliesTwice(ReplicatedLog):

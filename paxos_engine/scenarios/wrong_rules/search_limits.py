@@ -12,7 +12,10 @@ BEYOND: Final = {
     "no-op-at-once": "it needs a gap, and a chosen instance above that",
     "apply-past-gaps": "it needs a gap, and a chosen instance above that",
     "apply-twice": "it needs a client's command in two instances",
-    "highest-sequence": "it needs two commands of one session that overtake each other",
+    **dict.fromkeys(
+        ("highest-sequence", "apply-early"),
+        "it needs two commands of one session that overtake each other",
+    ),
     "old-copy": "it needs a disk on which somebody puts back an older copy",
     **dict.fromkeys(
         ("local-read", "lease-read"), "it needs a client that reads after a write, and answers"

@@ -25,7 +25,7 @@ from paxos_engine.roles.messages import (
     Nack,
     Request,
 )
-from paxos_engine.roles.values import Command, ProposalNumber
+from paxos_engine.roles.values import ProposalNumber, opening_command
 from paxos_engine.simulation.schedule import ScheduleStep
 from paxos_engine.simulation.shrink.fewer_nodes import rename_in_message, rename_nodes
 
@@ -107,7 +107,7 @@ def _with_new_client(
     larger = replace(config, clients=config.clients + 1)
     step = steps[index]
     other = larger.client_names[-1]
-    opening = Envelope(message, other, step.node, Request(Command(other, 0, "open session")))
+    opening = Envelope(message, other, step.node, Request(opening_command(other, config.in_order)))
     payload = (*step.what[:position], opening, *step.what[position + 1 :])
     ask = ScheduleStep("ask", step.t, step.t, other, ("value",))
     return larger, [*steps[:index], ask, structs.replace(step, what=payload), *steps[index + 1 :]]

@@ -169,13 +169,20 @@ def _reply_text(reply: msg.Reply, max_chars: int = MAX_VALUE_CHARS) -> str:
     return f"{result} from #{reply.instance} for {command}"
 
 
+def _redirect_contents(redirect: msg.Redirect) -> str:
+    command = command_text(redirect.sequence)
+    if redirect.held:
+        return f"{command} waits for an earlier one"
+    if redirect.primary is None:
+        return f"for {command}, it names no leader to ask"
+    return f"for {command}, the leader to ask is {redirect.primary}"
+
+
 def _other_contents(body: msg.Message) -> str:
     """Return the contents of a message about leading, history or a new disk."""
     match body:
-        case msg.Redirect(_, sequence, None):
-            return f"for {command_text(sequence)}, it names no leader to ask"
-        case msg.Redirect(_, sequence, primary):
-            return f"for {command_text(sequence)}, the leader to ask is {primary}"
+        case msg.Redirect():
+            return _redirect_contents(body)
         case msg.Heartbeat(number, leads=True):
             return f"it leads under {number}"
         case msg.Heartbeat(number):

@@ -55,6 +55,10 @@ SENTENCES: Final = {
         "{leader} applied {value}[ in #{instance}] without knowing what is chosen[ there]."
     ),
     "applied twice": "{leader} applied {value} again. It had already applied it in #{earlier}.",
+    "applied after a later one": (
+        "{leader} applied {value} after {other} in #{earlier}, though {client} had asked for the"
+        " order of submission."
+    ),
     "never applied": "{leader} skipped {value} as a duplicate, though it had never been applied.",
     "answered from here": (
         "{client} got an answer to {value} from the state after #{instance}, before {value} itself"

@@ -87,6 +87,14 @@ SENTENCES: Final = {
     "known": "{leaders} learned it.",
     "unknown": "No leader has learned it yet.",
     "done before": "{value} was already applied in #{earlier}, so it has no effect here.",
+    "early": (
+        "{value} has no effect here, because an earlier command of {client} is missing. It takes"
+        " effect only if it is chosen again."
+    ),
+    "several early": (
+        "{count} of its commands have no effect here, because earlier ones are missing. They take"
+        " effect only if they are chosen again."
+    ),
     # --- what an open instance lacks -----------------------------------------------------
     "votes so far": "{acceptors} accepted {value} under {number}.",
     "other numbers": (
