@@ -194,6 +194,9 @@ class Assembly:
         if not self._runner.has_threads or self.failures.fatal is not None:
             return False
         up = {name for name, running in self.running.items() if running.status == "up"}
+        awaited = self.failures.awaited_leaders
+        if awaited and awaited.isdisjoint([*up, *self.write_offs.names]):
+            return False
         states = [self.histories.leader(name).state for name in self.leaders if name in up]
         needed = self.quorums.phase2
         if LeaderState.PRIMARY not in states:

@@ -111,7 +111,7 @@ class Failures:
         self._refusals: dict[str, BaseException] = {}  # leader -> why it refused a snapshot
         self._claims: dict[str, _Claim | None] = {}  # None for a follower
         self._awaited: set[str] = set()  # the leaders that the warning of a full log has named
-        self._has_warned_of_history = False
+        self._awaited_holders: set[str] = set()  # the same for that of a missing history
         self._warnings: list[threading.Event] = []  # each is set once it is logged
         self._local = threading.local()  # the warning that a thread has `started`, or `handles`
         self._lock = threading.RLock()
@@ -219,9 +219,14 @@ class Failures:
                 self._history_needed.pop(name, None)
                 self._refusals.pop(name, None)
 
+    @property
+    def awaited_leaders(self) -> set[str]:
+        """The absent leaders for which commands wait, according to the current warnings."""
+        return self._awaited | self._awaited_holders
+
     def may_await_leaders(self, leader: PaxosLeader) -> bool:
         """Return whether a warning about absent leaders may be due, or its outage over."""
-        has_warned = bool(self._awaited) or self._has_warned_of_history
+        has_warned = bool(self._awaited or self._awaited_holders)
         is_full = leader.log.kept > self._config.retain
         return has_warned or is_full or leader.name in self._history_needed
 
@@ -247,9 +252,9 @@ class Failures:
     def check_missing_history(self, is_stuck: bool, holders: list[str], up: list[str]) -> None:
         """Warn once if a leader `is_stuck`, and none of the history's `holders` is `up`."""
         if any(name in up for name in holders):
-            self._has_warned_of_history = False
-        elif is_stuck and holders and not self._has_warned_of_history:
-            self._has_warned_of_history = True
+            self._awaited_holders = set()
+        elif is_stuck and holders and not self._awaited_holders:
+            self._awaited_holders = set(holders)
             self._warn(
                 "commands wait, because no leader that is up has the compacted history: call"
                 " recover for %s",
