@@ -110,6 +110,7 @@ def test_stop_ends_at_every_line_of_a_submit_before_the_start():
 def test_a_handler_may_submit_at_every_line_of_submit():
     places = {}
     with Cluster(ClusterConfig(1, 1, **FAST)) as cluster:
+        cluster.submit("get n").result(WAIT_TIMEOUT)  # the first command may take other lines
         with at_each_line(places.setdefault):
             future = cluster.submit("incr n")
         future.result(WAIT_TIMEOUT)

@@ -171,7 +171,7 @@ def test_a_function_that_makes_the_store_counts_as_the_store(data, caplog):
 def test_an_earlier_directory_gets_the_record_from_its_own_machine_alone(data):
     answer(data, "2", Total)
     forget_machine(data)
-    assert answer(data, "0") == "ok"
+    assert answer(data, "0") == "ordered"
     assert machine_record.read_machine(data) == ""
     assert answer(data, "3", Total) == "5"
     assert machine_record.read_machine(data) == TOTAL
