@@ -38,8 +38,8 @@ class Store:
             raise TypeError(f"give a Cluster or a Connection, not {cluster_or_connection!r:.60}")
         if not cluster_or_connection.has_store:
             raise ValueError("the cluster has another state machine than the store: use submit")
-        if not timeout > 0:
-            raise ValueError(f"timeout is {timeout}: give a positive number of seconds")
+        if not (isinstance(timeout, int | float) and timeout > 0):
+            raise ValueError(f"timeout is {timeout!r}: give a positive number of seconds")
         self._cluster = cluster_or_connection
         self._timeout = min(timeout, threading.TIMEOUT_MAX)
 

@@ -91,8 +91,9 @@ def test_what_cannot_be_stored_is_not_sent(cluster: Cluster, call, arguments, er
 def test_mistaken_arguments_of_the_constructor_are_refused(cluster: Cluster) -> None:
     with pytest.raises(TypeError, match="a Cluster or a Connection"):
         Store("demo")
-    with pytest.raises(ValueError, match="timeout"):
-        Store(cluster, timeout=0)
+    for timeout in (0, None, "5"):
+        with pytest.raises(ValueError, match="give a positive number of seconds"):
+            Store(cluster, timeout)
 
 
 def test_a_call_without_an_answer_says_that_its_outcome_is_unknown(cluster: Cluster) -> None:
