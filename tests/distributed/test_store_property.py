@@ -28,6 +28,10 @@ class CommandLineStore:
         done = run("submit", self._directory, "--json", "--", *words)
         return done.exit_code, json.loads(done.stdout)["result"]
 
+    def refuses(self, *words: str) -> bool:
+        """Return whether the command is not sent."""
+        return run("submit", self._directory, "--", *words).exit_code == 2
+
     def set(self, key: str, value: str) -> None:
         """Give the value as a word, or on standard input."""
         if self._rng.random() < 0.5:
@@ -80,6 +84,8 @@ def compare_one_call(store: Store | CommandLineStore, model: dict[str, str], rng
         case "incr":
             with pytest.raises(ValueError, match="no whole number"):
                 store.incr(key)
+        case "cas" if text == "(none)" and isinstance(store, CommandLineStore):
+            assert store.refuses("cas", key, model.get(key, "(none)"), text)
         case "cas":
             old = rng.choice([None, model.get(key), any_text(rng)])
             if old == "(none)" and isinstance(store, CommandLineStore):

@@ -39,6 +39,8 @@ def test_content_is_stored_as_given(directory: Path, arguments: str, content: st
     [
         ("'set \"my key\" 5'", "KEY cannot contain spaces"),
         ('cas k "a b"', "NEW is missing"),
+        ("cas lock me (none)", "cas removes no key: write del KEY"),
+        ("'cas lock me (none)'", "cas removes no key: write del KEY"),
         ("get a b", "too many words"),
         ("keys a b", "too many words: write keys [PREFIX]"),
         ("set x = 1", "leave out the ="),

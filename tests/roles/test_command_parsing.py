@@ -67,6 +67,10 @@ def test_words_from_a_shell_are_kept_exactly() -> None:
     for _ in range(2_000):
         verb, count = rng.choice([("SET", 2), ("get", 1), ("del", 1), ("incr", 1), ("cas", 3)])
         words = [any_text(rng) for _ in range(count)]
+        if verb == "cas" and words[2] == "(none)":
+            with pytest.raises(ValueError, match="write del KEY"):
+                parse_words([verb, *words])
+            continue
         read, *arguments = read_command(parse_words([verb, *words]))
         if verb == "cas" and words[1] == "(none)":
             words[1] = None

@@ -71,6 +71,8 @@ def parse_words(words: Sequence[str]) -> str:
         verb, *arguments = read_command(value) or [""]
         if verb not in USAGE:
             return value
+    if verb == "cas" and arguments[2] == ABSENT:  # a lock would look free, and never be taken again
+        raise ValueError(f"NEW cannot be {ABSENT}, because cas removes no key: write del KEY")
     if verb == "cas" and arguments[1] == ABSENT:
         arguments[1] = None
     value = write_command(verb, arguments)
