@@ -101,8 +101,8 @@ PSEUDOCODE: Final[dict[str, Pseudocode]] = {
     "apply-twice": _apply("apply it, even if you have applied it before"),
     "highest-sequence": _apply("apply it, unless you have applied a later one of its client"),
     "apply-early": Pseudocode(
-        "leader, when a chosen command of an ordered session is next in the log:",
-        "skip it if the one that was submitted before it is missing",
+        "leader, when a command of an ordered session is next in the log:",
+        "skip it if the one submitted before it is missing",
         "apply it",
     ),
     "local-read": Pseudocode(
