@@ -11,8 +11,8 @@ from paxos_engine.simulation.swarm import ORDERED_EVERY
 from tests.bundled_scenarios import played
 from tests.ladder.reading import label_text, ladder_of
 from tests.why.handwritten import evidence_of, text_of, trace
+from tests.why.questions import each_instance, everything_else, false_sentences
 from tests.why.random_runs import run
-from tests.why.test_oracle import each_instance, everything_else, false_sentences
 from tests.work_budget import seeds
 
 SKIPPED = "It was chosen in #3 before an earlier command of C1, so it had no effect there."

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import TypeAlias
+from collections.abc import Iterator, Sequence
 
 import pytest
 
@@ -12,34 +11,27 @@ from paxos_engine import Entry
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Admit, Rejoin, TakeSnapshot
 from paxos_engine.scenarios import WRONG_RULES, Scenario, WrongRule, shipped_scenarios
-from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.cell import explain_cell
-from paxos_engine.why.command import explain_command
-from paxos_engine.why.event import explain_event, without_opening
+from paxos_engine.why.event import explain_event
 from paxos_engine.why.evidence import Evidence
-from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation
 from paxos_engine.why.sentences import SENTENCES, foreign, openings, stretches, unseen
 from paxos_engine.why.takeover import explain_takeover
 from paxos_engine.why.waits import explain_wait
 from tests.bundled_scenarios import played
-from tests.why.oracle import GENERAL_KINDS, unconfirmed
+from tests.why.oracle import GENERAL_KINDS
 from tests.why.oracle_instances import SENTENCE_CHECKS
+from tests.why.questions import (
+    everything_else,
+    false_sentences,
+)
 from tests.why.random_runs import run
-from tests.why.trace_prefix import TracePrefix
 from tests.why.write_golden import explained, is_wrong
 from tests.work_budget import one_in, seeds
 
-Questions: TypeAlias = Callable[[Evidence, Sequence[Entry]], Iterable[Explanation]]
-"""Produces the explanations to check at a moment, from the available entries."""
-
-
 MESSAGES = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused)
 """The events that trace level "protocol" omits."""
-
-MAX_LINES = 12
-"""The maximum length of an explanation after its opening, in lines."""
 
 PLAYS = [
     pytest.param(scenario, wrong, id=f"{scenario.id}{' wrong' * wrong}")
@@ -52,66 +44,6 @@ PLAYS = [
 def moments(entries: Sequence[Entry], seed: int) -> list[int]:
     """Return sample positions in a trace, including its end."""
     return [*sorted(random.Random(seed).sample(range(1, len(entries)), 3)), len(entries)]
-
-
-def each_instance(evidence: Evidence, entries: Sequence[Entry]) -> Iterator[Explanation]:
-    """Yield the explanation of each instance, and of the next unused one."""
-    for instance in range(1, evidence.view.highest_instance + 2):
-        yield explain_instance(evidence, instance)
-
-
-def everything_else(evidence: Evidence, entries: Sequence[Entry]) -> Iterator[Explanation]:
-    """Yield the explanation of each node and command, and of some cells and events."""
-    view = evidence.view
-    rng = random.Random(entries[-1].seq)
-    cells = range(1, view.highest_instance + 2)
-    for node in (*view.leaders, *view.acceptors):
-        yield explain_node(evidence, node.name)
-        for instance in rng.sample(cells, min(3, len(cells))):
-            yield explain_cell(evidence, node.name, instance)
-    asked = [(a.client, a.sequence) for a in (*view.pending.values(), *view.answers)]
-    for client in sorted({client for client, _ in asked}):
-        yield explain_node(evidence, client)
-    for client, sequence in [*asked, ("C1", 0), ("C1", 1_000)]:
-        yield explain_command(evidence, client, sequence)
-    for entry in rng.sample(entries, min(20, len(entries))):
-        yield explain_event(evidence, entry)
-
-
-def false_sentences(
-    entries: Sequence[Entry],
-    when: Iterable[int],
-    known: int = 0,
-    foresee: bool = True,
-    ask: Questions = each_instance,
-) -> list[tuple[int, str]]:
-    """Return the sentences that the oracle rejects, each with its position.
-
-    Args:
-        entries: the trace.
-        when: the positions to check.
-        known: how many entries before a position are available; 0 for all.
-        foresee: whether claims about the future must hold until the end of the trace.
-        ask: produces the explanations at each position.
-    """
-    view = ClusterView()
-    seen = 0
-    found = []
-    end = TracePrefix(entries) if foresee else None
-    for until in when:
-        view.apply_all(entries[seen:until])
-        seen = until
-        first = max(0, until - known) if known else 0
-        available = entries[first:until]
-        evidence = Evidence(view, available)
-        moment = TracePrefix(entries[:until], end, is_whole=first == 0)
-        for explanation in ask(evidence, available):
-            assert len(without_opening(explanation).lines) <= MAX_LINES, (
-                until,
-                explanation.title.text,
-            )
-            found += [(until, text) for text in unconfirmed(moment, explanation)]
-    return found
 
 
 def test_each_kind_of_sentence_is_confirmed_by_the_oracle() -> None:
