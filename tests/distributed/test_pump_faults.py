@@ -36,7 +36,7 @@ def send_heartbeats(pump, bandwidth):
 @pytest.mark.parametrize("bandwidth", [None, 500])
 def test_both_pumps_lose_duplicate_and_delay_the_same_messages(bandwidth, monkeypatch):
     dialer = Mock()
-    monkeypatch.setattr("paxos_engine.distributed.process.pump.Dialer", lambda *_: dialer)
+    monkeypatch.setattr("paxos_engine.distributed.process.pump.PeerDialer", lambda *_: dialer)
     spec = SimpleNamespace(fingerprint="test", nodes={"L1": Mock(), "A2": Mock()}, leaders=("L1",))
     spec.listen_address = Mock()
     spec.local_address = Mock()

@@ -18,6 +18,7 @@ from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.runtime import failures, lifecycle
 from paxos_engine.runtime.assembly import Assembly
+from paxos_engine.runtime.endings import without_unanswered_log
 from paxos_engine.runtime.failures import Failures
 from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, submit_all, until
 
@@ -208,7 +209,9 @@ def test_a_handler_waits_for_as_long_as_a_subscriber_gets_on(handler, monkeypatc
         monkeypatch.setattr(lifecycle, "join_unless_deadlocked", time_out_after_each_command)
         has_stopped = cluster._parts.lifecycle._stopped.is_set
         try:
-            assert stop_in_handler(cluster, handler, fill_log, has_stopped)
+            # That line would need the handler's lock, so `stop` would not wait.
+            with without_unanswered_log():
+                assert stop_in_handler(cluster, handler, fill_log, has_stopped)
         finally:
             may_take.release(10 * RETAIN)
 

@@ -62,7 +62,7 @@ def test_the_slow_disk_of_one_node_is_told_and_is_that_nodes_alone() -> None:
     with new_cluster(ClusterConfig(leaders=1, acceptors=3)) as cluster:
         reader = cluster.trace.reader()
         cluster.faults.set_disk_delay(0.3, ["A2"])
-        assert cluster.submit("x").result(60).result == "ok"
+        assert cluster.submit("x").result(60).result == "ordered"
         assert [cluster.faults.disk_delay_of(name) for name in ("A1", "A2")] == [0.0, 0.3]
         (plan,) = [e.event.plan for e in reader.drain() if isinstance(e.event, FaultsChanged)]
         assert plan["disk_delays"] == {"A2": 0.3}

@@ -92,7 +92,7 @@ def test_a_cluster_takes_the_largest_values(
 ) -> None:
     monkeypatch.setattr(bsd, "most", DEFAULT_SEND_BUFFER)
     with new_cluster() as cluster:
-        assert cluster.submit("x" * 59_900).result(60).result == "ok"
+        assert cluster.submit("x" * 59_900).result(60).result == "ordered"
 
 
 def test_parts_of_a_stranger_are_refused(net: Net) -> None:

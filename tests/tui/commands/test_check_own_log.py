@@ -191,7 +191,7 @@ def test_the_console_agrees_on_files_without_messages(tmp_path):
 
     index, said = opened(chosen().learn())
     assert not index.unchecked
-    assert f"checks {index.rules} of 31 invariants" in said
+    assert f"checks {index.rules} of 32 invariants" in said
     index, said = opened(voted().learn())
     assert "nothing is chosen there" in index.unchecked
     assert index.unchecked in said
@@ -205,7 +205,7 @@ def test_a_log_may_leave_out_every_field_that_has_a_default(tmp_path):
             line.pop(key, None)
     done = call("check", *saved(tmp_path, {"full.jsonl": lines}))
     assert done.returncode == 0, done.stdout
-    assert "checks 31 invariants and linearizability" in words(done)
+    assert "checks 32 invariants and linearizability" in words(done)
 
 
 def test_one_run_names_all_faults_of_a_line(tmp_path):

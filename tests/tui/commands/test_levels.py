@@ -16,11 +16,11 @@ def test_a_run_at_level_protocol_says_how_many_rules_it_was_held_against(tmp_pat
     path = tmp_path / "trace.jsonl"
     done = call("run", "--commands", "20", "--trace", "protocol", "--record", str(path))
     assert done.returncode == 0, done.stderr
-    assert f"safety            25 of {ALL} invariants checked over " in done.stdout
+    assert f"safety            26 of {ALL} invariants checked over " in done.stdout
 
     done = call("check", str(path))
     assert done.returncode == 0, done.stdout
-    assert f"checks     25 of {ALL} invariants" in done.stdout
+    assert f"checks     26 of {ALL} invariants" in done.stdout
     assert "not checked, because a recording of level protocol has no messages: a" in done.stdout
     report = json.loads(call("check", str(path), "--json").stdout)
     assert (report["level"], report["verdict"]) == ("protocol", "safe")
@@ -61,7 +61,7 @@ async def test_without_messages_the_screen_shows_what_nodes_do_and_what_its_safe
     path = tmp_path / "trace.jsonl"
     call("run", "--commands", "5", "--trace", "protocol", "--record", str(path))
     async with open_trace([*read_trace(path)]) as console:
-        assert console.top().endswith(f" SAFE: 25 of {ALL} invariants ")
+        assert console.top().endswith(f" SAFE: 26 of {ALL} invariants ")
         assert "message log: not recorded at this trace level" in console.screen()
         shown = " ".join(console.rows("instances", console.app.size.width))
         assert all(f"command-{number}" in shown for number in range(1, 6))

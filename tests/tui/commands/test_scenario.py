@@ -30,7 +30,7 @@ def test_a_scenario_is_narrated_and_checked() -> None:
     assert code == 0
     assert "question    One of two acceptors reports a value." in said
     assert "0.010 s     A1 and A3 have accepted X" in said
-    assert "verdict     as expected, safe: 31 invariants and linearizability" in said
+    assert "verdict     as expected, safe: 32 invariants and linearizability" in said
 
 
 def test_the_wrong_rule_breaks_a_scenario_as_expected() -> None:

@@ -81,6 +81,7 @@ async def test_advice_follows_the_selected_node():
     async with open_console((80, 24)) as console:
         await play(console, "D yes e")
         assert "Press D." in painted(console)
+        await advise(console, "new disk", "L1")  # unlike that of a node, it stays after n
         await play(console, "n")
         assert "Select L1 with n, and press D." in painted(console)
 

@@ -52,7 +52,7 @@ async def test_the_status_knows_the_split_of_another_console(monkeypatch):
     async with open_console((80, 24), ClusterConfig(seed=1)) as console:
         await split(console)
         monkeypatch.setattr(type(console.app.viewer.home), "has_foreign_faults", True)
-        monkeypatch.setattr(console.cluster, "_faults", type(console.cluster.faults)())
+        monkeypatch.setattr(console.cluster._parts, "faults", type(console.cluster.faults)())
         await console.press("3")
         await console.wait_for_text(UNREACHED)
 
