@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 @click.argument(
     "file", metavar="FILE", required=False, type=UserPath(allow_dash=True, readable=False)
 )
-@click.option("--force", is_flag=True, help="Replace FILE if it exists, once the new one is whole.")
+@click.option("--force", is_flag=True, help="Replace an earlier backup, once the new one is whole.")
 @click.option(
     "--without-quorum",
     is_flag=True,

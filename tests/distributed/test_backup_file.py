@@ -222,7 +222,7 @@ def test_a_file_appears_whole_or_not_at_all(
         write(b"mine", lambda: path.write_bytes(b"theirs"))
     assert path.read_bytes() == b"theirs"
     path.unlink()
-    write(b"old")
+    write(old := written())
     with pytest.raises(StorageError, match="--force"):
         write(b"new", pytest.fail)
     with pytest.raises(KeyboardInterrupt):
@@ -231,9 +231,25 @@ def test_a_file_appears_whole_or_not_at_all(
         patch.setattr(SystemDevice, "sync", Mock(side_effect=OSError(errno.ENOSPC, "No space")))
         with pytest.raises(StorageError, match="cannot be written: No space"):
             write(b"new", overwrite=True)
-    assert (path.read_bytes(), stat.S_IMODE(path.stat().st_mode)) == (b"old", 0o600)
+    assert (path.read_bytes(), stat.S_IMODE(path.stat().st_mode)) == (old, 0o600)
     write(b"new", overwrite=True)
     assert (path.read_bytes(), [*tmp_path.iterdir()]) == (b"new", [path])
+
+
+@pytest.mark.parametrize("overwrite", [False, True])
+def test_a_file_that_is_no_backup_is_never_replaced(tmp_path: Path, overwrite: bool) -> None:
+    (key := tmp_path / "cluster.key").write_bytes(b"of another cluster")
+    with pytest.raises(StorageError, match="is no backup"), output_file(key, overwrite=overwrite):
+        pass
+    assert (key.read_bytes(), [*tmp_path.iterdir()]) == (b"of another cluster", [key])
+
+
+@pytest.mark.parametrize("size", [0, 5, 30])
+def test_an_empty_or_a_cut_backup_is_replaced(tmp_path: Path, size: int) -> None:
+    (path := tmp_path / "backup").write_bytes(written()[:size])
+    with output_file(path, overwrite=True) as stream:
+        stream.write(b"new")
+    assert path.read_bytes() == b"new"
 
 
 def test_the_next_backup_removes_what_a_killed_one_left(tmp_path: Path) -> None:

@@ -20,13 +20,14 @@ def output_file(path: Path, *, overwrite: bool = False) -> Iterator[IO[bytes]]:
     """Yield a private temporary file, which becomes `path` durably if the block succeeds.
 
     Raises:
-        StorageError: `path` exists or cannot be written.
+        StorageError: `path` cannot be written, or exists. `overwrite` replaces only a backup.
     """
     device = SystemDevice()
     try:
         if path.exists() and not path.is_file():
             raise StorageError(f"{path} is not a regular file: give a file name, or - for a pipe")
         target = Path(os.path.realpath(path))
+        _refuse_other_data(path)
         if not overwrite:
             _refuse_existing(path)
         _remove_abandoned(target.parent)
@@ -64,7 +65,7 @@ def _remove_abandoned(directory: Path) -> None:
             if path.is_file() and not path.is_symlink():
                 with path.open("r+b") as file:
                     fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                    if MAGIC.startswith(file.read(len(MAGIC))):
+                    if _begins_like_backup(file):
                         path.unlink()
 
 
@@ -76,6 +77,17 @@ def _link(source: Path, target: Path) -> bool:
         _refuse_existing(target)
         return False
     return True
+
+
+def _begins_like_backup(file: IO[bytes]) -> bool:
+    """Return whether `file` is a backup, perhaps a damaged or an empty one."""
+    return MAGIC.startswith(file.read(len(MAGIC)))
+
+
+def _refuse_other_data(path: Path) -> None:
+    with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
+        if not _begins_like_backup(file):
+            raise StorageError(f"{path} exists and is no backup: give a new name, or delete it")
 
 
 def _refuse_existing(path: Path) -> None:
