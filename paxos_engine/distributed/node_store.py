@@ -512,7 +512,7 @@ class NodeStore:
         with storage_errors(directory):
             if not directory.is_dir():
                 with contextlib.suppress(FileExistsError):  # supervisors share the parent
-                    make_directory(directory.parent, self._device)
+                    make_directory(directory.parent, self._device, FOLDER_MODE)
                 directory.mkdir(mode=FOLDER_MODE, exist_ok=True)
                 self._device.sync_directory(directory.parent)
 

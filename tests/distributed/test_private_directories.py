@@ -16,6 +16,11 @@ def spec(tmp_path):
     return plan_cluster(tmp_path)
 
 
+def shared_folders(directory):
+    return [path for path in directory.rglob("*") if path.is_dir() and mode_of(path) != 0o700]
+
+
+@usual_umask()
 def test_a_new_node_has_private_directories(spec):
     with NodeStore(spec, "A1") as store:
         store.create()
@@ -23,6 +28,7 @@ def test_a_new_node_has_private_directories(spec):
     assert mode_of(spec.data_dir("A1")) == 0o700
     assert mode_of(spec.state_dir("A1")) == 0o700
     assert mode_of(spec.events_dir("A1")) == 0o700
+    assert shared_folders(spec.directory) == []
 
 
 def test_the_directory_for_a_state_machine_is_private(spec):
@@ -81,3 +87,4 @@ def test_the_logs_of_a_successor_and_of_its_predecessor_are_private(tmp_path):
     create_successor(tmp_path / "new", tmp_path / "old", leaders=1, acceptors=1, clients=1)
     assert [mode_of(path) for path in tmp_path.rglob("log-*")] == [0o600] * 4
     assert mode_of(tmp_path / "new/cluster.toml") == 0o644
+    assert shared_folders(tmp_path / "new") == []

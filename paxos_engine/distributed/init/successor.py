@@ -46,7 +46,7 @@ from paxos_engine.distributed.spec import (
     parse_spec,
     read_small_file,
 )
-from paxos_engine.private_files import SHARED_FILE_MODE
+from paxos_engine.private_files import FOLDER_MODE, SHARED_FILE_MODE
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.anchored_path import AnchoredPath
@@ -302,7 +302,7 @@ def write_pending(
         sync_tree(copy, device)
         device.rename(copy, spec.directory / path.name)
         device.sync_directory(spec.directory)  # the last module's name must not outlast the others
-    make_directory(spec.directory / "events", device)  # `up` may not be able to
+    make_directory(spec.directory / "events", device, FOLDER_MODE)  # `up` may not be able to
     records = dict.fromkeys(spec.leaders, history.leader_records())
     records |= dict.fromkeys(spec.acceptors, history.acceptor_records())
     for name in spec.nodes:
