@@ -11,7 +11,7 @@ from typing import Final
 
 REQUIREMENTS: Final = {
     "dask": ("dask[distributed]>=2024.8",),
-    "web": ("aiohttp>=3.12", "psutil>=5.9", "textual-serve==1.1.3"),
+    "web": ("aiohttp>=3.13.2", "psutil>=5.9", "textual-serve==1.1.3"),
 }
 """The extras for users, as in `pyproject.toml`. Installing them needs no checkout and no wheel."""
 
