@@ -76,6 +76,16 @@ def test_up_refuses_an_edit_until_it_is_accepted_and_then_the_next_one(tmp_path)
         assert submit(cluster, "total") == "360"
 
 
+def test_up_opens_an_old_directory_unchecked(tmp_path):
+    with new_shop(tmp_path, 10) as cluster:
+        submit(cluster, "sell")
+    for leader in cluster.spec.leaders:
+        ResultHashFile(cluster.spec.data_dir(leader), cluster.spec.id).path.unlink()
+    set_price(cluster, 120)
+    with cluster:
+        assert submit(cluster, "total") == "120"
+
+
 def test_a_leader_that_was_killed_compares_its_results(tmp_path):
     with new_shop(tmp_path, 10) as cluster:
         submit(cluster, "sell")
@@ -94,6 +104,7 @@ def test_a_successor_needs_the_old_results_or_the_option(tmp_path, accepts):
     command = ["init", str(tmp_path / "new"), "--from", str(cluster.directory)]
     refusal(*command)
     assert not (cluster.directory / "retired").exists()
+    assert not (tmp_path / "new").exists()
     if accepts:
         assert run_process(*command, ACCEPT).returncode == 0
     else:

@@ -83,7 +83,6 @@ def cancelled(*args: object) -> NoReturn:
         ({"snapshot": lambda _: "text"}, r"snapshot\(\) failed .* bytes"),
     ],
 )
-@pytest.mark.filterwarnings("ignore:Changed.snapshot:RuntimeWarning")
 def test_state_machine_errors_fail_the_cluster_with_the_reason(
     methods: dict[str, object], reason: str
 ) -> None:

@@ -9,6 +9,8 @@ import pytest
 
 from paxos_engine import ClusterConfig, ClusterFailed, StateMachineError
 from paxos_engine.storage.result_hash import NAME, ResultHash, ResultHashFile
+from paxos_engine.storage.wal import unpack_records
+from paxos_engine.storage.wal_format import read_log
 from tests.runtime.driving import new_cluster, until
 from tests.work_budget import seeds
 
@@ -56,15 +58,23 @@ def hashes_in(config):
     return {path: path.read_bytes() for path in config.data_dir.rglob(NAME)}
 
 
+def stored_in(config):
+    """Return the content of each file. Every stop seals the logs, so only their records count."""
+    files = {path: path.read_bytes() for path in config.data_dir.rglob("*") if path.is_file()}
+    for path in config.data_dir.rglob("log-*"):
+        files[path] = unpack_records(read_log(files[path], path.name).bodies, path)
+    return files
+
+
 @pytest.mark.parametrize("snapshot_every", [3, 1_000])
 def test_an_edit_is_refused_until_it_is_undone(config, snapshot_every):
     assert run(config, "sell", "sell", "sell", snapshot_every=snapshot_every) == "30"
-    before = hashes_in(config)
+    before = stored_in(config)
     for _ in range(2):
         with pytest.raises(StateMachineError, match=r"other results.*order of a set") as refusal:
             run(config, "total", machine=Dearer)
         assert str(refusal.value).endswith("ClusterConfig(accept_new_results=True)")
-    assert hashes_in(config) == before
+    assert stored_in(config) == before
     assert run(config, "total") == "30"
 
 

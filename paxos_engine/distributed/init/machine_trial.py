@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import ExitStack
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
@@ -16,6 +17,7 @@ from paxos_engine.roles.history.machine import StateMachineError
 from paxos_engine.runtime.checked_log import CheckedLog, is_refusal
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.machine_check import MachineFactory, known_lineage
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.machine_record import (
     KEY_VALUE_STORE,
     belongs_to,
@@ -50,11 +52,13 @@ def try_machine(
         ConfigError: the machine cannot be made, fails on the history, or is not as `expected`.
     """
     store = NodeStore(spec, spec.leaders[0])  # before the module can call chdir
+    anchor = AnchoredPath(spec.directory)
     make = replace(spec, directory=home).load_machine()
     if lineage := known_lineage(make):  # before any folder is made
         _refuse_other_machine(expected.machine, spec.machine, lineage)
     with ExitStack() as lock:
         if spec.machine:  # the key-value store uses no files
+            lock.enter_context(_undoing_folders(replace(spec, directory=anchor.path)))
             with repeatable(spec.directory):
                 lock.enter_context(store)
                 store.make_data_dir()
@@ -64,6 +68,24 @@ def try_machine(
             return _replay(machine, history, expected)
         except StateMachineError as error:
             raise ConfigError(str(error) if is_refusal(error) else f"{error}; {remedy}") from error
+
+
+@contextmanager
+def _undoing_folders(spec: ClusterSpec) -> Iterator[None]:
+    """After a refusal, remove the first leader's new folders, unless the machine has used them."""
+    data_dir = spec.data_dir(spec.leaders[0]).absolute()  # the machine may call chdir
+    state_dir = spec.state_dir(spec.leaders[0]).absolute()
+    folders = {data_dir, state_dir, *data_dir.parents, *state_dir.parents}
+    new = [folder for folder in folders if not os.path.lexists(folder)]
+    try:
+        yield
+    except ConfigError:
+        with suppress(OSError):
+            if state_dir in new:
+                (state_dir / "lock").unlink()
+            for folder in sorted(new, reverse=True):
+                folder.rmdir()
+        raise
 
 
 def _replay(machine: MachineFactory, history: History, expected: Expectation) -> ResultHash:
