@@ -194,9 +194,14 @@ class DataDir:
         """Record the first machine that has shown that it reads the history. Raises OSError.
 
         The key-value store is recorded only in a new directory. One without a record may be a
-        user's, and opened by mistake.
+        user's, and opened by mistake. A subclass takes the place of the store, which compares no
+        results, and so would erase unnoticed what the subclass has added.
         """
-        if not self._recorded_machine and (self._is_new or not self._runs_store):
+        if self._runs_store:
+            is_due = self._is_new and not self._recorded_machine
+        else:
+            is_due = self._recorded_machine in ("", machine_record.KEY_VALUE_STORE)
+        if is_due:
             self._write_machine()
 
     def reserve_number(self, node: str, at_least: int = FIRST_DISK) -> int:

@@ -32,6 +32,10 @@ RENAMED = f"{__name__}:Renamed"
 Renamed = copy_of_total(RENAMED)
 
 
+def make_renamed():
+    return Renamed()
+
+
 class Subclass(Total):
     """Another name, for a machine that knows the state of `Total`."""
 
@@ -137,13 +141,20 @@ def test_a_class_is_the_same_whether_its_module_is_run_or_imported(tmp_path, one
         assert machine_record.read_machine(data) == first
 
 
-@pytest.mark.parametrize(("base", "subclass"), [(Total, Subclass), (KeyValueStore, LargerStore)])
-def test_a_subclass_opens_the_data_and_leaves_the_name_alone(data, base, subclass):
-    answer(data, "2", base)
-    recorded = machine_record.read_machine(data)
-    answer(data, "0", subclass)
-    assert machine_record.read_machine(data) == recorded
-    answer(data, "0", base)
+def test_a_subclass_opens_the_data_and_leaves_the_name_alone(data):
+    answer(data, "2", Total)
+    answer(data, "0", Subclass)
+    assert machine_record.read_machine(data) == TOTAL
+    answer(data, "0", Total)
+
+
+def test_the_store_does_not_erase_what_its_subclass_has_added(data):
+    answer(data, "incr n")
+    assert answer(data, "incr n", LargerStore) == "2"
+    with pytest.raises(StorageError, match=r"LargerStore.*anyway, remove"):
+        answer(data, "incr n")
+    forget_machine(data)
+    assert answer(data, "incr n") == "3"
 
 
 def test_a_base_class_does_not_open_the_data_of_its_subclass(data):
@@ -260,6 +271,17 @@ def test_a_successor_takes_another_class_only_with_the_option(data, tmp_path, ow
     assert files_in(tmp_path) == before
     done = call(*command, line.split()[-1])
     assert (done.returncode, done.stderr) == (0, "")
+
+
+@pytest.mark.parametrize("exists", [False, True])
+def test_a_refused_function_leaves_no_folders_for_the_successor(data, tmp_path, exists):
+    answer(data, "2", Total)
+    if exists:
+        (tmp_path / "clusters/new").mkdir(parents=True)
+    before = set(tmp_path.rglob("*"))
+    command = ["init", str(tmp_path / "clusters/new"), "--from", str(data)]
+    assert "would erase" in call(*command, "--machine", f"{__name__}:make_renamed").stderr
+    assert set(tmp_path.rglob("*")) == before
 
 
 def test_a_successor_of_processes_takes_a_subclass_but_no_other_class(data, tmp_path):
