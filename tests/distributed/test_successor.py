@@ -56,6 +56,15 @@ def refusal(new: Path, old: Path, *options: str) -> str:
     return error
 
 
+@pytest.mark.parametrize("options", [(), ("--accept-loss",)])
+def test_an_edited_cluster_file_is_not_taken_for_lost_disks(tmp_path: Path, options) -> None:
+    old = tmp_path / "old"
+    create_successor(old, increment(tmp_path / "first", 1))
+    (old / "cluster.toml").write_text(replace(load_spec(old), phase1=3).to_toml())
+    error = refusal(tmp_path / "new", old, *options)
+    assert (error.count("undo that edit"), "--accept-loss" in error) == (1, False)
+
+
 @pytest.mark.slow
 def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -176,6 +176,17 @@ class _Processes(Predecessor):
                 " machine, and copy the disks after that"
             )
 
+    def read(self) -> tuple[dict[str, list[Record]], dict[str, str]]:
+        if not self._states:  # an edited cluster file fits no disk, although none is lost
+            for node in self.nodes:
+                store = NodeStore(self.spec, node)
+                try:
+                    store.read_any_state()
+                except StorageError:
+                    continue  # reported when that node is verified
+                store.read_state()
+        return super().read()
+
     def _running_nodes(self) -> list[NodeStatus]:
         try:
             key = load_key(self.directory)
