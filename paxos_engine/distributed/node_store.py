@@ -228,7 +228,7 @@ class NodeStore:
         if difference := describe_difference(self._spec.identity, state.identity):
             raise StorageError(
                 f"{self._spec.directory / CLUSTER_FILE} differs from the disk of {self.name}"
-                f" ({difference}): undo that edit; only init --from can change this"
+                f" ({difference}): undo that edit, then give init --from the new value"
             )
         return state
 
