@@ -12,7 +12,8 @@ from itertools import groupby
 
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
 from paxos_engine.simulation.campaign import Tally
-from paxos_engine.simulation.record_failures import shrunken_plan, smallest_of
+from paxos_engine.simulation.record_failures import smallest_of
+from paxos_engine.simulation.shrink.liveness import shrink_stuck
 from paxos_engine.simulation.shrink.safety import Shrunk
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import RunResult, run_plan
@@ -71,7 +72,7 @@ def line(rule: WrongRule, begin: int = 0) -> str:
     outcome = next(failures(rule, begin))
     row = f"| `{rule.name}` | {outcome.seed + 1:,} |"
     if outcome.violation is None:
-        stuck = shrunken_plan(outcome.seed, rule.rules)
+        stuck = shrink_stuck(generate_plan(outcome.seed, rule.rules))
         assert stuck is not None, "the same plan has the same end"
         return f"{row} {stuck.size} |"
     found = small_run(rule, outcome.seed)
@@ -94,7 +95,9 @@ def failures(rule: WrongRule, begin: int) -> Iterator[RunResult]:
 def small_run(rule: WrongRule, begin: int) -> tuple[int, Shrunk] | None:
     """Return the seed and the shrunk run of a small counterexample, or None."""
     enough = AT_MOST.get(rule.name, DELIVERIES)
-    return smallest_of(_short_ones(rule, begin), rule.rules, enough, None, rule.needs_new_disks)
+    seeds = _short_ones(rule, begin)
+    plans = (generate_plan(seed, rule.rules, new_disks=rule.needs_new_disks) for seed in seeds)
+    return smallest_of(plans, enough)
 
 
 def _short_ones(rule: WrongRule, begin: int) -> Iterator[int]:

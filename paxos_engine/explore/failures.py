@@ -10,18 +10,15 @@ from functools import partial
 from pathlib import Path
 
 from paxos_engine.explore.request import CampaignRequest
-from paxos_engine.roles.assembly.config import Rules
-from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.campaign import BREAKS_OFF, LIVENESS, POLL_SECONDS
 from paxos_engine.simulation.executors import Players
 from paxos_engine.simulation.record_failures import (
     record_run,
     record_small,
     record_stuck,
-    shrunken_plan,
     smallest_of,
 )
-from paxos_engine.simulation.shrink.liveness import Stuck
+from paxos_engine.simulation.shrink.liveness import Stuck, shrink_stuck
 from paxos_engine.simulation.shrink.safety import Shrunk
 
 
@@ -72,20 +69,14 @@ def shrink_on(
     workers: Players, stop: StopSignal, request: CampaignRequest, broken: str, seeds: Sequence[int]
 ) -> tuple[int, Shrunk | Stuck | None] | None:
     """Run `shrink_failure` on a worker; return None if a signal comes first."""
-    shrinking = workers.executor.submit(shrink_failure, broken, seeds, *request.plan_options)
+    shrinking = workers.executor.submit(shrink_failure, request, broken, seeds)
     while not (stop() or wait([shrinking], timeout=POLL_SECONDS).done):
         pass
     return None if stop() else shrinking.result()
 
 
 def shrink_failure(
-    broken: str,
-    seeds: Sequence[int],
-    rules: Rules,
-    quorums: Quorums | None,
-    new_disks: bool = False,
-    small_pages: bool = False,
-    liveness: bool = False,
+    request: CampaignRequest, broken: str, seeds: Sequence[int]
 ) -> tuple[int, Shrunk | Stuck | None]:
     """Shrink failing runs; return the seed of the smallest and its shrunk form.
 
@@ -93,25 +84,16 @@ def shrink_failure(
     complete, or None if shrinking fails.
 
     Args:
+        request: the campaign.
         broken: the rule that the runs violate.
         seeds: the seeds of the runs, shortest run first.
-        rules: the classes that implement the roles.
-        quorums: see `CampaignRequest`.
-        new_disks: see `CampaignRequest`.
-        small_pages: see `CampaignRequest`.
-        liveness: see `CampaignRequest`.
     """
-    if broken in (LIVENESS, BREAKS_OFF):
-        return seeds[0], shrunken_plan(seeds[0], rules, quorums, new_disks, small_pages, liveness)
-    best = smallest_of(
-        seeds,
-        rules,
-        quorums=quorums,
-        new_disks=new_disks,
-        small_pages=small_pages,
-        liveness=liveness,
-    )
-    return best or (seeds[0], None)
+    if broken not in (LIVENESS, BREAKS_OFF):
+        return smallest_of(map(request.plan, seeds)) or (seeds[0], None)
+    try:
+        return seeds[0], shrink_stuck(request.plan(seeds[0]))
+    except Exception:  # the original run has already reported the error
+        return seeds[0], None
 
 
 def save_failure(
@@ -123,16 +105,7 @@ def save_failure(
     saved = partial(SavedFailure, broken, seed, str(path), again)
     match shrunk_run:
         case None:
-            record_run(
-                seed,
-                path,
-                request.rules,
-                command,
-                request.quorums,
-                request.has_new_disks,
-                request.small_pages,
-                request.liveness,
-            )
+            record_run(seed, path, request.rules, command, *request.plan_options[1:])
             return saved()
         case Stuck():
             record_stuck(shrunk_run, path, command)

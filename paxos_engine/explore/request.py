@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.simulation.plan import SimulationPlan
+from paxos_engine.simulation.swarm import generate_plan
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,6 +65,10 @@ class CampaignRequest:
             return {}
         count = len(quorums.acceptors)
         return {"acceptors": count, "phase1": quorums.phase1, "phase2": quorums.phase2}
+
+    def plan(self, seed: int) -> SimulationPlan:
+        """Return the plan of the run of `seed`."""
+        return generate_plan(seed, *self.plan_options)
 
     def command(self, seed: int, *, shrunk: bool = False) -> str:
         """Return the shortest command line that reproduces the run of `seed`."""

@@ -17,7 +17,8 @@ from paxos_engine.roles.events import Answered, Applied, Entry, Submitted, Viola
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.campaign import BREAKS_OFF, LIVENESS, Tally, format_error
 from paxos_engine.simulation.input_log import InputLog
-from paxos_engine.simulation.shrink.liveness import Stuck, shrink_stuck
+from paxos_engine.simulation.plan import SimulationPlan
+from paxos_engine.simulation.shrink.liveness import Stuck
 from paxos_engine.simulation.shrink.safety import Shrunk, replay_steps, shrink
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import RunResult, run_plan
@@ -75,7 +76,7 @@ def record_small(run: Shrunk, path: Path | str, command: str = "") -> Shrunk:
     """Replay a shrunk safety failure, write its trace, and return the replayed run.
 
     Args:
-        run: a shrunk run from `shrink_seed` or `smallest_of`.
+        run: a shrunk run from `shrink_run` or `smallest_of`.
         path: see `record_run`.
         command: the command line that reproduces the run, for the header.
 
@@ -91,20 +92,12 @@ def record_small(run: Shrunk, path: Path | str, command: str = "") -> Shrunk:
     return small
 
 
-def shrink_seed(
-    seed: int,
-    rules: Rules = RIGHT,
-    quorums: Quorums | None = None,
-    new_disks: bool = False,
-    small_pages: bool = False,
-    liveness: bool = False,
-) -> Shrunk | None:
-    """Simulate one seed and shrink its safety violation.
+def shrink_run(plan: SimulationPlan) -> Shrunk | None:
+    """Simulate one plan and shrink its safety violation.
 
     Returns:
         The shrunk run, or None if no violation can be reproduced step by step.
     """
-    plan = generate_plan(seed, rules, quorums, new_disks, small_pages, liveness)
     outcome = run_plan(plan)
     if outcome.violation is None:
         return None
@@ -112,46 +105,35 @@ def shrink_seed(
 
 
 def smallest_of(
-    seeds: Iterable[int],
-    rules: Rules = RIGHT,
-    enough: int = SMALL_DELIVERIES,
-    quorums: Quorums | None = None,
-    new_disks: bool = False,
-    small_pages: bool = False,
-    liveness: bool = False,
+    plans: Iterable[SimulationPlan], enough: int = SMALL_DELIVERIES
 ) -> tuple[int, Shrunk] | None:
-    """Shrink the runs of several seeds, and return the smallest.
+    """Shrink the runs of several plans, and return the smallest.
 
     Stops at the first result that is small enough. Most are, but a few get stuck in a local
     minimum.
 
     Args:
-        seeds: seeds whose runs fail in the same way.
-        rules: the classes that implement the roles.
+        plans: plans whose runs fail in the same way.
         enough: the number of deliveries that is small enough.
-        quorums: see `record_run`.
-        new_disks: see `record_run`.
-        small_pages: see `record_run`.
-        liveness: see `record_run`.
 
     Returns:
         The seed and its shrunk run, or None if no run violates an invariant.
     """
     best: tuple[int, Shrunk] | None = None
-    for seed in seeds:
-        small = shrink_seed(seed, rules, quorums, new_disks, small_pages, liveness)
+    for plan in plans:
+        small = shrink_run(plan)
         if small is not None and (best is None or small.deliveries < best[1].deliveries):
-            best = (seed, small)
+            best = (plan.seed, small)
         if best is not None and best[1].deliveries <= enough:
             break
     return best
 
 
-def record_stuck(run: Stuck, path: Path | str, command: str = "") -> Stuck:
-    """Rerun a shrunk liveness failure, write its trace, and return `run`.
+def record_stuck(run: Stuck, path: Path | str, command: str = "") -> None:
+    """Rerun a shrunk liveness failure, and write its trace.
 
     Args:
-        run: the result of `shrunken_plan`.
+        run: the result of `shrink_stuck`.
         path: see `record_run`.
         command: the command line that reproduces the run, for the header.
 
@@ -162,26 +144,6 @@ def record_stuck(run: Stuck, path: Path | str, command: str = "") -> Stuck:
         outcome = run_plan(run.plan, (writer.observe,), command, writer.input_log.write)
         assert outcome.stuck == run.stuck, "the same plan has the same end"
         writer.end_with_result(outcome)
-    return run
-
-
-def shrunken_plan(
-    seed: int,
-    rules: Rules = RIGHT,
-    quorums: Quorums | None = None,
-    new_disks: bool = False,
-    small_pages: bool = False,
-    liveness: bool = False,
-) -> Stuck | None:
-    """Shrink the plan of a seed whose run fails liveness.
-
-    Returns:
-        The shrunk plan; None if the run is unsafe or completes, or if the simulator raises.
-    """
-    try:
-        return shrink_stuck(generate_plan(seed, rules, quorums, new_disks, small_pages, liveness))
-    except Exception:  # the original run has already reported the error
-        return None
 
 
 class RunWriter:

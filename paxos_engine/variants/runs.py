@@ -10,7 +10,6 @@ from paxos_engine.explore.request import CampaignRequest
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Entry
-from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.variants.chains import ChainSearch
 from paxos_engine.variants.scripts import Script, play_script
@@ -73,7 +72,7 @@ class SeedRun(NamedTuple):
 
     def traces(self, rules: Variant) -> Iterator[Sequence[Entry]]:
         """See `Run`."""
-        plan = generate_plan(self.seed, *self.request.plan_options)
+        plan = self.request.plan(self.seed)
         entries: list[Entry] = []
         run_plan(replace(plan, shape=replace(plan.shape, rules=rules)), [entries.append])
         yield entries

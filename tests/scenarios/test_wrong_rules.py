@@ -23,7 +23,7 @@ from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.shipped import shipped_scenarios
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
 from paxos_engine.simulation.campaign import SHORTEST_KEPT
-from paxos_engine.simulation.record_failures import shrink_seed
+from paxos_engine.simulation.record_failures import shrink_run
 from paxos_engine.simulation.shrink.liveness import shrink_stuck
 from paxos_engine.simulation.shrink.safety import Shrunk, replay_steps, shrink
 from paxos_engine.simulation.swarm import generate_plan
@@ -166,7 +166,11 @@ def trace_of(small: Shrunk) -> list[str]:
 @pytest.mark.parametrize("name", one_in(3, ["no-op-at-once", "half-is-enough", "local-read"]))
 def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers(name: str) -> None:
     rule = WRONG_RULES[name]
-    small = shrunk_run() if rule.rules == RULES else shrink_seed(seed_of(rule), rule.rules)
+    small = (
+        shrunk_run()
+        if rule.rules == RULES
+        else shrink_run(generate_plan(seed_of(rule), rule.rules))
+    )
     assert small is not None
     lines = trace_of(small)
     assert lines == trace_of(small)

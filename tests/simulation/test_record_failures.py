@@ -11,7 +11,7 @@ from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.events import Applied, Entry, Submitted, Violation
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.simulation.campaign import BREAKS_OFF, LIVENESS
-from paxos_engine.simulation.record_failures import RunWriter, record_run, record_small, shrink_seed
+from paxos_engine.simulation.record_failures import RunWriter, record_run, record_small, shrink_run
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.recording.files import file_lines
@@ -62,7 +62,7 @@ def test_a_shrunk_run_breaks_the_same_rule_and_is_deterministic(tmp_path: Path) 
     first = tmp_path / "1.jsonl.gz"
     second = tmp_path / "2.jsonl.gz"
     (broken,) = record_run(SEED, tmp_path / "whole.jsonl", RULES).failures
-    for path, small in ((first, shrunk_run()), (second, shrink_seed(SEED, RULES))):
+    for path, small in ((first, shrunk_run()), (second, shrink_run(generate_plan(SEED, RULES)))):
         assert small is not None
         assert record_small(small, path, "again").violation.rule == broken
     assert first.read_bytes() == second.read_bytes()
@@ -74,7 +74,7 @@ def test_a_shrunk_run_breaks_the_same_rule_and_is_deterministic(tmp_path: Path) 
 
 
 def test_a_run_that_breaks_nothing_is_not_made_small() -> None:
-    assert shrink_seed(0) is None
+    assert shrink_run(generate_plan(0)) is None
 
 
 @pytest.mark.slow
