@@ -129,11 +129,6 @@ class AgreementChecker(InvariantCheck):
         return self._settled + len(self._decided) - len(self.disputed)
 
     @property
-    def undecided(self) -> int:
-        """The number of instances with votes that could still grow into a quorum."""
-        return len(self._open)
-
-    @property
     def settled_up_to(self) -> int:
         """The last instance that so many acceptors have compacted that it cannot change."""
         return self._settled_up_to

@@ -119,7 +119,7 @@ def test_an_old_instance_keeps_a_digest_and_still_catches_a_second_choice(
     checker = check_agreement(history)
     assert checker.chosen(1) is None
     assert checker.is_chosen(1, cmd("v1", 1))
-    assert checker.undecided == 0
+    assert not checker._open
     late = History().vote("A2", n(9), 1, Y).vote("A3", n(9), 1, Y)
     [violation] = find_violations([checker], late)
     assert violation.rule == ONE_VALUE
@@ -144,7 +144,7 @@ def test_a_majority_that_lost_its_disks_cannot_choose_anew_what_all_have_dropped
         history.emit(acceptor, Crashed("wipe", "")).vote(acceptor, n(2, 2), 1, value)
     checker = check_agreement(history)
     assert (checker.violation is None, checker.agreed) == (value == X, agreed)
-    assert checker.undecided == 0
+    assert not checker._open
     assert checker.chosen(1) == X
 
 

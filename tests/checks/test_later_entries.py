@@ -143,7 +143,7 @@ def test_an_instance_is_settled_once_too_few_acceptors_can_vote_in_it() -> None:
     for acceptor in ("A1", "A2"):
         agreement = AgreementChecker(QUORUMS)
         find_violations([agreement], history.emit(acceptor, Dropped(2)))
-        undecided.append((agreement.undecided, agreement.chosen_number(2)))
+        undecided.append((len(agreement._open), agreement.chosen_number(2)))
     assert undecided == [(2, n(1)), (0, None)]
 
 

@@ -103,17 +103,16 @@ def test_a_file_that_cannot_be_written_is_named_before_the_start(tmp_path: Path)
 
 
 @pytest.mark.skipif(not FULL.exists(), reason="needs a device that is always full")
-def test_a_disk_that_is_full_is_told_once_and_nothing_piles_up() -> None:
-    told: list[str] = []
+def test_a_disk_that_is_full_is_reported_and_nothing_piles_up() -> None:
     trace = Trace(HEADER, lambda: 0.0)
     reader = trace.reader()
-    recorder = Recorder(FULL, reader, told.append)
+    recorder = Recorder(FULL, reader)
     recorder.start()
     for _ in range(10):
         trace.publish("A1", Recovered())
     recorder.stop()
-    assert told == ["recording to /dev/full stopped: No space left on device"]
-    assert (recorder.error, recorder.backlog, reader.backlog) == (told[0], 0, 0)
+    assert recorder.error == "recording to /dev/full stopped: No space left on device"
+    assert (recorder.backlog, reader.backlog) == (0, 0)
 
 
 def test_a_path_may_be_a_string(tmp_path: Path) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -115,26 +115,18 @@ def write_entries(path: Path | str, entries: Iterable[Entry]) -> None:
 
 
 class Recorder:
-    """Drains a trace reader into a file, on a background thread.
+    """Drains a trace reader into a file, on a background thread. A failed write sets `error`.
 
     Args:
         path: see `TraceWriter`.
         reader: a lossless reader.
-        on_error: called on the recorder's thread with a one-line message if a write fails.
-            The cluster keeps running.
         index: receives the byte range of each line; only for an uncompressed file.
 
     Raises:
         RecorderError: the file cannot be opened.
     """
 
-    def __init__(
-        self,
-        path: Path,
-        reader: TraceReader,
-        on_error: Callable[[str], None] = lambda text: None,
-        index: InstanceIndex | None = None,
-    ) -> None:
+    def __init__(self, path: Path, reader: TraceReader, index: InstanceIndex | None = None) -> None:
         try:
             self._writer = TraceWriter(path)
         except RecorderError:
@@ -146,7 +138,6 @@ class Recorder:
         self.written = 0
         self._path = path
         self._reader = reader
-        self._on_error = on_error
         self._index = index
         self._end = 0
         self._poller = Poller("paxos-recorder", POLL_SECONDS, self._write_all, self._on_failure)
@@ -169,7 +160,6 @@ class Recorder:
     def _on_failure(self, error: Exception) -> None:
         reason = error.strerror if isinstance(error, OSError) else None
         self.error = f"recording to {self._path} stopped: {reason or error_text(error)}"
-        self._on_error(self.error)
 
     def _write_all(self) -> None:
         while entries := self._reader.drain(CHUNK):
