@@ -10,7 +10,7 @@ from typing import Final
 
 from paxos_engine import StorageError
 from paxos_engine.runtime.failures import VIOLATION_LOGGER
-from paxos_tui.text import display_character
+from paxos_tui.text import displayed
 
 MAX_RECORDS: Final = 20
 """How many log records are printed. The first ones usually hold the cause."""
@@ -51,4 +51,4 @@ def deferred_log() -> Iterator[None]:
             buffer.lines.append(f"... and {buffer.count - MAX_RECORDS:,} more")
         with contextlib.suppress(OSError):  # the terminal is gone
             for line in buffer.lines:
-                print("".join(map(display_character, line)), file=sys.stderr)
+                print(displayed(line), file=sys.stderr)

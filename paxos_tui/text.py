@@ -95,8 +95,12 @@ def fit_middle(text: Quoted, width: int) -> Quoted:
     return Quoted(fit(text, width - cell_len(end)) + end)
 
 
-def display_character(character: str) -> str:
-    """Return a single, safely printable character that represents `character`."""
+def displayed(text: str) -> str:
+    """Return `text` with a single, safely printable character for each of its own."""
+    return "".join(map(_display_character, text))
+
+
+def _display_character(character: str) -> str:
     shown = _visible(character)
     return shown if len(shown) == 1 else "·"
 

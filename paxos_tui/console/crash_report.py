@@ -13,7 +13,7 @@ from typing import Final
 from platformdirs import user_state_path
 
 from paxos_tui.console.viewer import SavedMoves
-from paxos_tui.text import display_character
+from paxos_tui.text import displayed
 from paxos_tui.timeline.lab import LabTimeline
 
 LOG_NAME: Final = "error.log"
@@ -43,9 +43,9 @@ def report_crash(error: BaseException, labs: Mapping[LabTimeline, set[SavedMoves
             line += f" and the lab's unsaved moves are in {saved}"
         if unsaved:
             line += " (with a list of the moves that could not be saved)"
-        return _printable(line)
+        return displayed(line)
     lines = [*log.splitlines(), *"".join(map(_list_moves, labs)).splitlines()]
-    return "\n".join(map(_printable, [*lines, f"{summary} No error log can be written."]))
+    return "\n".join(map(displayed, [*lines, f"{summary} No error log can be written."]))
 
 
 def save_unsaved_moves(labs: Mapping[LabTimeline, set[SavedMoves]]) -> str:
@@ -65,9 +65,9 @@ def save_unsaved_moves(labs: Mapping[LabTimeline, set[SavedMoves]]) -> str:
         except OSError:
             continue
         place = files[0] if len(files) == 1 and not unsaved else folder
-        return _printable(f"paxos-tui: the lab's unsaved moves are in {place}")
+        return displayed(f"paxos-tui: the lab's unsaved moves are in {place}")
     lines = "".join(map(_list_moves, labs)).splitlines()
-    return "\n".join(map(_printable, [*lines, "paxos-tui: the lab's moves cannot be saved."]))
+    return "\n".join(map(displayed, [*lines, "paxos-tui: the lab's moves cannot be saved."]))
 
 
 def _new_folders(kind: str) -> Iterator[Path]:
@@ -126,7 +126,3 @@ def _list_moves(timeline: LabTimeline) -> str:
 def _append(path: Path, text: str) -> None:
     with path.open("a", encoding="utf-8", errors="backslashreplace") as file:
         file.write(text)
-
-
-def _printable(line: str) -> str:
-    return "".join(map(display_character, line))

@@ -10,7 +10,7 @@ import signal
 import socket
 import sys
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 from hashlib import sha256
 from pathlib import Path
 from typing import Final
@@ -19,6 +19,7 @@ from urllib.parse import parse_qs
 from aiohttp import web
 from aiohttp.http import HttpProcessingError
 
+from paxos_engine.runtime.openfiles import raise_file_limit
 from paxos_engine.scenarios.parser import ScenarioError
 from paxos_tui.web import pages, xterm
 from paxos_tui.web.address import Address
@@ -115,7 +116,8 @@ class Site:
         handler.setFormatter(_Redacting(self._secret))
         handler.addFilter(_is_our_fault)
         logging.basicConfig(handlers=[handler])
-        _allow_open_files(FILES_PER_VISITOR * self._room.max_visitors)
+        limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)  # on macOS, it starts at 256
+        raise_file_limit(limit + FILES_PER_VISITOR * self._room.max_visitors)
         asyncio.run(serve())
 
     async def _handle(self, request: web.Request) -> web.StreamResponse:
@@ -276,15 +278,6 @@ def _xterm_script(request: web.Request) -> web.Response:
     return web.Response(
         body=script, content_type="text/javascript", charset="utf-8", headers=headers
     )
-
-
-def _allow_open_files(count: int) -> None:
-    """Raise the limit of open files by `count`, if possible. On macOS, it starts at 256."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if soft != resource.RLIM_INFINITY:
-        wanted = soft + count if hard == resource.RLIM_INFINITY else min(soft + count, hard)
-        with suppress(ValueError, OSError):
-            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
 def _html(text: str, status: int = 200) -> web.Response:

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
@@ -36,6 +35,7 @@ from paxos_engine.roles.messages import (
     span,
 )
 from paxos_engine.roles.new_disks.disks import describe_table
+from paxos_engine.trace.holes import merged
 from paxos_engine.trace.value_text import format_values, text_of, words
 
 MAX_SEARCH_CHARS: Final = 300
@@ -81,7 +81,8 @@ class LogLine:
             case Accept(instance=instance) | Nack(instance=instance) | Reply(instance=instance):
                 return str(instance)
             case Replies(replies=replies):
-                return ",".join(_spans(sorted({reply.instance for reply in replies})))
+                runs = merged((reply.instance, reply.instance) for reply in replies)
+                return ",".join(span(low, high) for low, high in runs)
             case TakeSnapshot(up_to=last) | Admit(floor=last) if last:
                 return span(1, last)
             case _:
@@ -164,14 +165,6 @@ def _reported(reports: Sequence[AcceptedReport]) -> str:
     text = text_of(words(first.value))
     more = f" and {len(reports) - 1} more" if len(reports) > 1 else ""
     return f"had accepted #{first.instance} {text[:MAX_SEARCH_CHARS]}{more}"
-
-
-def _spans(instances: Sequence[int]) -> Iterator[str]:
-    """Format ascending instances, collapsing consecutive ones into ranges."""
-    runs = groupby(enumerate(instances), key=lambda numbered: numbered[1] - numbered[0])
-    for _, run in runs:
-        members = [instance for _, instance in run]
-        yield span(members[0], members[-1])
 
 
 class MessageLog:

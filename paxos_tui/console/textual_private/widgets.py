@@ -11,7 +11,7 @@ from textual.scrollbar import ScrollBar
 from textual.widget import Widget
 from textual.widgets import Input
 
-from paxos_tui.text import display_character
+from paxos_tui.text import displayed
 
 
 class CachingWidget(Widget):
@@ -34,16 +34,12 @@ class EscapesControlCharacters:
     def _value(self) -> Text:
         """The text to draw. The public `highlighter` may style it, but must keep its length."""
         assert isinstance(self, Input)
-        return Text(_displayed(self.value), no_wrap=True, overflow="ignore", end="")
+        return Text(displayed(self.value), no_wrap=True, overflow="ignore", end="")
 
     def _position_to_cell(self, position: int) -> int:
         """Return the column of a character. Textual measures the value, not what is drawn."""
         assert isinstance(self, Input)
-        return cell_len(_displayed(self.value[:position]))
-
-
-def _displayed(text: str) -> str:
-    return "".join(map(display_character, text))
+        return cell_len(displayed(self.value[:position]))
 
 
 def set_virtual_size(widget: Widget, size: Size) -> None:
