@@ -47,6 +47,7 @@ class Ending:
         self.ended = 0
         self._patience = patience
         self._given_up_at: int | None = None  # `submitted`, when the exit logged all that wait
+        self._silent_at: int | None = None  # `ended`, when a wait ran out of patience
         self._unsent = 0
         self._unknown = 0
 
@@ -82,7 +83,8 @@ class Ending:
             if self.ended > ended:
                 ended = self.ended
                 progress_at = time.monotonic()
-            elif time.monotonic() - progress_at >= self._patience:
+            elif ended == self._silent_at or time.monotonic() - progress_at >= self._patience:
+                self._silent_at = ended  # or each step of the exit would wait as long again
                 return
             yield
 

@@ -2,6 +2,7 @@
 
 import atexit
 import gc
+import itertools
 import random
 import sys
 import threading
@@ -94,6 +95,17 @@ def test_the_wait_lasts_while_answers_come_and_ends_after_a_silence(monkeypatch)
     assert now == 45
 
 
+def test_after_a_silence_nobody_waits_again_until_an_outcome_comes(monkeypatch):
+    monkeypatch.setattr(endings, "time", SimpleNamespace(monotonic=itertools.count().__next__))
+    ending = Ending(endings.PATIENCE_SECONDS)
+    ending.submitted = 2
+    assert list(ending.waiting())
+    ending.submitted += 1  # by an `atexit` handler
+    assert not list(ending.waiting())
+    ending.ended += 1
+    assert list(ending.waiting())
+
+
 def test_the_wait_leaves_out_later_commands():
     ending = Ending(FOR_EVER)
     ending.submitted = 3
@@ -147,6 +159,41 @@ def test_a_cluster_without_a_primary_needs_the_quorum_of_phase_one():
     future = cluster.start().submit("incr n")
     result_in_time(cluster.stop)
     assert isinstance(future.exception(0), OutcomeUnknown)
+
+
+@pytest.mark.usefixtures("_patient")
+@pytest.mark.parametrize("remedy", [None, "recover", "write_off"])
+def test_a_cluster_with_a_full_log_waits_only_once_it_can_compact(remedy, caplog):
+    with Cluster(ClusterConfig(acceptors=1, retain=10, snapshot_every=10, batch=1)) as cluster:
+        cluster.fail("L1")
+        while not caplog.messages:
+            future = cluster.submit("incr n")
+            until(lambda future=future: future.done() or caplog.messages)
+        future = cluster.submit("incr n")
+        if remedy:
+            getattr(cluster, remedy)("L1")
+        result_in_time(cluster.stop)
+    assert isinstance(future.exception(0), OutcomeUnknown) == (remedy is None)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_patient")
+@pytest.mark.parametrize("is_back", [False, True])
+def test_a_cluster_waits_only_if_a_leader_with_the_history_is_up(is_back, caplog):
+    with Cluster(ClusterConfig(leaders=3, acceptors=1, snapshot_every=10)) as cluster:
+        cluster.crash("L1")
+        for _ in range(50):
+            cluster.submit("incr n").result(WAIT_TIMEOUT)
+        until(lambda: cluster._parts.running["A1"].role.compacted)
+        cluster.crash("L2")
+        cluster.crash("L3")
+        cluster.recover("L1")
+        future = cluster.submit("incr n")
+        until(lambda: caplog.messages)
+        if is_back:
+            cluster.recover("L2")
+        result_in_time(cluster.stop)
+    assert isinstance(future.exception(0), OutcomeUnknown) != is_back
 
 
 def test_a_block_gives_up_and_logs_the_commands_that_were_not_cancelled(silent, caplog):
