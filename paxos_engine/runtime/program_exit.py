@@ -79,7 +79,7 @@ class _Exit:
     def _start_child_thread(self) -> None:
         """Settle on a thread, because the child's other threads may go on after its finalizers."""
         if os.getpid() == self._pid:
-            self._is_normal = isinstance(sys.exception(), SystemExit | None)
+            self._is_normal = not _has_child_failed()
             with contextlib.suppress(RuntimeError):  # then `atexit` handlers are running
                 threading.Thread(target=self._end_child, name="paxos-exit", daemon=False).start()
 
@@ -115,6 +115,14 @@ def settle_early(clients: Iterable[Client]) -> None:
 @functools.cache
 def _exit_of(pid: int) -> _Exit:
     return _Exit()
+
+
+def _has_child_failed() -> bool:
+    """Return whether an error has ended this child's work, not one that its parent was handling."""
+    _, error, traceback = sys.exc_info()
+    if traceback is None or isinstance(error, SystemExit):
+        return False
+    return traceback.tb_frame.f_globals.get("__name__") == "multiprocessing.process"
 
 
 def _holds_up_exit(thread: threading.Thread) -> bool:

@@ -119,6 +119,37 @@ child.join()
     assert on_connection.count() == "100"
 
 
+def test_a_child_waits_although_its_parent_was_handling_an_exception(program):
+    done = program.run("""
+try:
+    raise ImportError
+except ImportError:
+    child = multiprocessing.get_context("fork").Process(target=lambda: burst(open_client()))
+    child.start()
+    child.join()
+""")
+    assert (done.stderr, program.count()) == ("", "100")
+
+
+@pytest.mark.skipif(sys.version_info >= (3, 13), reason="Python 3.13 hides how a child has ended")
+@pytest.mark.parametrize("error", ["ValueError", "KeyboardInterrupt"])
+@pytest.mark.parametrize("method", ["fork", "forkserver", "spawn"])
+def test_a_child_that_fails_does_not_wait(on_cluster, method, error):
+    code = f"""
+def work():
+    client = open_client()
+    client.faults.partition([{{"C1"}}])
+    burst(client)
+    raise {error}
+
+if __name__ == "__main__":
+    child = multiprocessing.get_context({method!r}).Process(target=work, daemon=True)
+    child.start()
+    child.join({TIMEOUT})
+"""
+    assert on_cluster.run(code, 1e6).stderr.count("with 100 unanswered commands") == 1
+
+
 def test_the_exit_waits_for_a_batch_that_is_being_packed(on_connection):
     done = on_connection.run("""
 from paxos_engine.distributed.client import submitter
