@@ -12,7 +12,7 @@ _MARK: Final = "... (clipped)"
 """How `clipped` ends a result. Snapshots and state hashes hold the text, and no other sign."""
 
 _CLIPPED_SIZES: Final = range(
-    MAX_RESULT_BYTES // 2,  # `clipped` also drops lone surrogates
+    MAX_RESULT_BYTES // 2,  # `clipped` may also drop lone surrogates
     len(clipped(" " * (MAX_RESULT_BYTES + 1))) + 1,
 )
 

@@ -1,10 +1,11 @@
 """A result that fits no datagram is an error which says that the command has taken effect."""
 
 import pickle
+import random
 
 import pytest
 
-from paxos_engine import OutcomeUnknown, Reply, ResultTooLong, connect
+from paxos_engine import ClusterConfig, OutcomeUnknown, Reply, ResultTooLong, connect
 from paxos_engine.roles.history.log import MAX_RESULT_BYTES, clipped
 from paxos_engine.runtime.long_results import whole_or_error
 from tests.distributed.harness import LocalCluster
@@ -26,6 +27,36 @@ def test_a_result_that_was_cut_is_an_error(letters, shift):
 def test_a_result_that_fits_is_whole(size, end):
     result = end.rjust(size)
     assert outcome_of(result).result == result
+
+
+class Binary:
+    """Returns as many random bytes as the command says, as text with lone surrogates."""
+
+    def apply(self, value):
+        return random.Random(value).randbytes(int(value)).decode(errors="surrogateescape")
+
+    def snapshot(self):
+        return b""
+
+    def restore(self, snapshot):
+        pass
+
+
+def test_binary_data_that_was_cut_is_an_error():
+    with new_cluster(ClusterConfig(machine=Binary)) as cluster:
+        for size in map(str, range(50_000, 50_020)):
+            error = cluster.submit(size).exception()
+            assert isinstance(error, ResultTooLong)
+            assert Binary().apply(size).startswith(error.reply.result.removesuffix("... (clipped)"))
+        assert cluster.violation is None
+
+
+@pytest.mark.parametrize("letters", ["é", "🙂", "a\udcff", "\ud83d"])
+@pytest.mark.parametrize("shift", range(4))
+def test_other_results_are_cut_as_stored_hashes_have_them(letters, shift):
+    result = "x" * shift + letters * MAX_RESULT_BYTES
+    start = result.encode(errors="surrogatepass")[:59_984].decode(errors="ignore")
+    assert clipped(result) == start + "... (clipped)"
 
 
 def check_long_result(client):

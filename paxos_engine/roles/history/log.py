@@ -7,6 +7,7 @@ may be compacted, and a peer's snapshot may replace missed entries.
 
 from __future__ import annotations
 
+import codecs
 import reprlib
 from collections.abc import Callable, Iterator
 from hashlib import blake2b, sha256
@@ -290,7 +291,9 @@ class ReplicatedLog:
         if self.is_early(command, session):
             return self._without_effect(position, command, EARLY, None, more, early=True)
         result, changed = self._run_machine(instance, command.value)
-        result = clipped(result)
+        # Stored hashes of other sessions, and the checks of the store, rest on the earlier cut.
+        keep_surrogates = session.in_order and type(self.machine) is not KeyValueStore
+        result = clipped(result, keep_surrogates=keep_surrogates)
         session.replies[command.sequence] = (instance, result)
         state = self._extend_hash(
             f"({command.client!r}, {command.session}, {command.sequence},"
@@ -358,14 +361,19 @@ def _size_error(snapshot: Snapshot) -> StateMachineError | None:
     )
 
 
-def clipped(result: str) -> str:
-    """Truncate `result` to fit a reply, identically on every leader."""
+def clipped(result: str, *, keep_surrogates: bool = False) -> str:
+    """Truncate `result` to fit a reply, identically on every leader.
+
+    Without its lone surrogates, the rest may be too short for a client to know that it was cut.
+    """
     if len(result) * 4 <= MAX_RESULT_BYTES:  # a character takes at most 4 bytes
         return result
     data = _bytes(result)
     if len(data) <= MAX_RESULT_BYTES:
         return result
-    return data[: MAX_RESULT_BYTES - 16].decode("utf-8", "ignore") + "... (clipped)"
+    errors = "surrogatepass" if keep_surrogates else "ignore"
+    start, _ = codecs.utf_8_decode(data[: MAX_RESULT_BYTES - 16], errors)  # whole characters
+    return start + "... (clipped)"
 
 
 def _hashed(text: str | bytes) -> str | bytes | tuple[str, bytes]:
