@@ -1,8 +1,9 @@
-"""A program that keeps many commands in flight, and checks that each took effect once."""
+"""A program that keeps many commands in flight, and checks that each took effect once, in order."""
 
 from __future__ import annotations
 
 import threading
+from collections import defaultdict
 from concurrent.futures import Future, ThreadPoolExecutor
 
 from paxos_engine import Connection, Reply
@@ -18,12 +19,15 @@ class Load:
         self._burst = burst
         self._window = window
         self._futures: list[Future[Reply]] = []
+        self._by_thread: dict[int, list[Future[Reply]]] = defaultdict(list)
         self._stopping = threading.Event()
         self._pool = ThreadPoolExecutor(1)
         self._writer = self._pool.submit(self._write)
 
     def submit(self, count: int) -> None:
-        self._futures += [self._connection.submit(f"incr {self._key}") for _ in range(count)]
+        futures = [self._connection.submit(f"incr {self._key}") for _ in range(count)]
+        self._futures += futures
+        self._by_thread[threading.get_ident()] += futures
 
     def wait_for_answer(self) -> None:
         """Wait until a command that is submitted from now on has been answered."""
@@ -36,11 +40,14 @@ class Load:
         self._pool.shutdown()
 
     def check(self) -> int:
-        """Assert that every command was answered, and counted once; return their number."""
+        """Assert that every command was answered, and counted once and in order; return their number."""
         self.close()
         self._writer.result()
         counts = sorted(int(future.result(TIMEOUT).result) for future in self._futures)
         assert counts == list(range(1, len(counts) + 1))
+        for futures in self._by_thread.values():
+            own_counts = [int(future.result().result) for future in futures]
+            assert own_counts == sorted(own_counts)
         total = self._connection.submit(f"get {self._key}").result(TIMEOUT).result
         assert total == str(len(counts))
         return len(counts)
