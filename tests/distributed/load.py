@@ -40,7 +40,7 @@ class Load:
         self._pool.shutdown()
 
     def check(self) -> int:
-        """Assert that every command was answered, and counted once and in order; return their number."""
+        """Assert that every command was answered and counted once, in order; return the number."""
         self.close()
         self._writer.result()
         counts = sorted(int(future.result(TIMEOUT).result) for future in self._futures)
