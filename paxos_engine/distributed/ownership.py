@@ -7,6 +7,7 @@ import logging
 import os
 import stat
 from collections.abc import Iterable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -66,6 +67,14 @@ def handing_over(
                 _hand_over(str(folder.path), None, owner, 0)
             for part in parts:
                 _hand_over(str(part.path), None, owner, _DEPTH)
+
+
+def hand_over_in_background(directory: Path) -> None:
+    """Give away what root has made so far. A kill or a power cut would leave it unreadable."""
+    if (owner := service_user(directory)) is not None:
+        worker = DiskWorker()
+        for part in (directory / name for name in CLUSTER_PARTS):
+            worker.submit(part, partial(_hand_over, str(part), None, owner, _DEPTH))
 
 
 def _hand_over(name: str, parent: int | None, owner: Owner, depth: int) -> None:

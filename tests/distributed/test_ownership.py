@@ -17,6 +17,7 @@ from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.supervisor.supervisor import Supervisor
 from tests.distributed.commands import mistake, run
 from tests.distributed.disks import votes
+from tests.distributed.harness import LocalCluster, wait_for
 
 pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away"),
@@ -74,6 +75,18 @@ def test_the_first_init_and_up(cluster: Path, monkeypatch: pytest.MonkeyPatch) -
     run("up", cluster, "--new")
     assert (cluster / "data/A1").is_dir()
     assert owners(cluster) == {USER}
+
+
+@pytest.mark.slow
+def test_up_does_not_wait_for_its_end_which_a_kill_may_prevent(tmp_path: Path) -> None:
+    (directory := tmp_path / "c").mkdir()
+    os.chown(directory, *USER)
+    cluster = LocalCluster(directory, leaders=1, acceptors=1, clients=1)
+    with cluster:
+        pass  # at their first contact, the nodes replace their state once more
+    with cluster:
+        states = [cluster.spec.state_dir(name) / "node.json" for name in cluster.spec.nodes]
+        wait_for(lambda: {path.stat().st_uid for path in states} == {USER.uid})
 
 
 def test_links_do_not_give_away_what_is_roots(cluster: Path, tmp_path: Path) -> None:

@@ -31,7 +31,7 @@ from paxos_engine.distributed.disk_worker import find_hanging, hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.listen_files import write_listen_host
 from paxos_engine.distributed.node_store import LostDisk, NodeStore, is_disk_error
-from paxos_engine.distributed.ownership import handing_over, service_user
+from paxos_engine.distributed.ownership import hand_over_in_background, handing_over, service_user
 from paxos_engine.distributed.process.drain import DRAIN_SECONDS
 from paxos_engine.distributed.process.identity_check import shares_port
 from paxos_engine.distributed.rpc import Caller, RpcError, RpcServer
@@ -166,6 +166,7 @@ class Supervisor:
                 server = RpcServer(listeners, spec, files.name, "control", ControlRequest)
                 self._children[new_child(files, accept_damaged_tail, launcher)] = server
             if self._start_children():
+                hand_over_in_background(spec.directory)
                 on_ready()
                 self._watch_children()
             self._drain_clients()
