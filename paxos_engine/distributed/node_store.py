@@ -301,9 +301,9 @@ class NodeStore:
 
     def open_disk(self, *, accept_damaged_tail: bool = False, device: Device | None = None) -> Disk:
         """Open the WAL until `close`; refuse one that is missing, replaced or has lost records."""
+        tighten_own_files(self._data_dir, self._state_dir)
         if self.name in self._spec.clients:
             return MemoryDisk()
-        tighten_own_files(self._data_dir, self._state_dir)
         if not self.has_wal:
             raise self.missing_disk()
         state = self.require_state()

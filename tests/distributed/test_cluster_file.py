@@ -180,6 +180,11 @@ def test_disks_are_created_once_and_keep_their_quorums(used: ClusterSpec) -> Non
     assert "phase1: 3 here, 2 there" in harmless_mistake("up", used)
 
 
+def test_disks_keep_their_state_machine(used: ClusterSpec) -> None:
+    edit(used, 'machine = ""', 'machine = "tests.runtime.mistakes:Total"')
+    assert "undo that edit" in harmless_mistake("up", used)
+
+
 def test_an_interrupted_creation_can_be_repeated(spec: ClusterSpec) -> None:
     with NodeStore(spec, "A1") as first, NodeStore(spec, "A2") as second:
         first.create()

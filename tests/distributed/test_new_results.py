@@ -86,6 +86,15 @@ def test_up_opens_an_old_directory_unchecked(tmp_path):
         assert submit(cluster, "total") == "120"
 
 
+def test_a_machine_that_a_command_broke_is_mended_without_the_option(tmp_path):
+    with new_shop(tmp_path, '(1 / 0 if value == "steal" else 10)') as cluster:
+        submit(cluster, "sell")
+        assert run("submit", cluster.directory, "steal").exit_code == 1
+    set_price(cluster, 10)
+    with cluster:
+        assert submit(cluster, "sell") == "20"
+
+
 def test_a_leader_that_was_killed_compares_its_results(tmp_path):
     with new_shop(tmp_path, 10) as cluster:
         submit(cluster, "sell")

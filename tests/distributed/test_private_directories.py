@@ -71,6 +71,13 @@ def test_the_files_of_an_earlier_version_are_tightened(spec, use):
     assert set(map(mode_of, files_in(*folders))) == {0o600}
 
 
+def test_the_files_of_a_client_are_tightened_too(spec):
+    with NodeStore(spec, "C1") as store:
+        (lock := spec.state_dir("C1") / "lock").chmod(0o644)
+        store.open_disk()
+    assert mode_of(lock) == 0o600
+
+
 @usual_umask()
 def test_other_users_can_still_read_the_cluster_file(spec):
     write_cluster(spec)

@@ -2,7 +2,7 @@
 
 Machines with the same ports can swap addresses. All nodes have the same key, so the handshake with
 the wrong one succeeds, and a peer port never replies. But the control port beside it refuses a
-request that is meant for another node, in every version.
+request that is meant for another node.
 
 Each check opens a new connection, so it shows where the address leads now. Behind NAT or a proxy,
 an older connection to the peer port may still lead to the wrong node.
