@@ -41,6 +41,8 @@ class LongRun(PromptedRun):
         self._climb(first)
         run.play(_sent_to(["A1"], self._lead(first, _WITNESSES)))
         self._climb(second if rng.random() < 0.3 else first)
+        if rng.random() < 0.5:  # an acceptor that compares text takes round 2 for higher than 10
+            self._prepare(second, [])
         chosen = _sent_to(_CHOOSERS, self._lead(second, _CHOOSERS))
         run.play(chosen)
         if chosen:
@@ -61,8 +63,9 @@ class LongRun(PromptedRun):
             if rng.random() < crash_rate:
                 run.play([Move(proposer, "", CRASH)])
             if is_duel:
-                self._outbid(rival, _WITNESSES)
-                self._outbid(proposer, _WITNESSES)
+                numbers = [self._outbid(name, _WITNESSES) for name in (rival, proposer)]
+                if numbers == [None, None]:  # more of this would only spend the budget
+                    break
             else:
                 self._prepare(proposer, [])
 

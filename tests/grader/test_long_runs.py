@@ -15,6 +15,7 @@ pytestmark = pytest.mark.usefixtures("forked_children")
 START = "self.round = saved or 0"
 SAVE = "self.node.save(self.round)"
 JUMP = "self.round = max(self.round, promised[0])"
+IS_LOWER = "number < self.promised"
 
 COUNTS_RESTARTS = {
     SAVE: "pass",
@@ -40,6 +41,7 @@ def _reserves(next_limit):
 MISTAKES = {
     "reports are compared as text": {"it[0]": "str(it[0])"},
     "reports are compared in hexadecimal": {"it[0]": "(hex(it[0][0]), it[0][1])"},
+    "only the acceptor compares as text": {IS_LOWER: "str(number) < str(self.promised)"},
     "the saved round is compared as text": {
         START: "self.round = self.disk = saved or 0",
         SAVE: "self.disk = max(self.disk, self.round, key=str); self.node.save(self.disk)",
@@ -72,7 +74,7 @@ def load(tmp_path, monkeypatch):
         for key in ("report: report[0]", "vote: vote[0]"):
             source = source.replace(key, "it: it[0]")
         for old, new in edits.items():
-            assert source.count(old) == 1, old
+            assert source.count(old) == (2 if old == IS_LOWER else 1), old
             source = source.replace(old, new)
         (path := tmp_path / "mine.py").write_text(source)
         return Program(path, **options)
