@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import random
+from decimal import Decimal
 from fractions import Fraction
 
 import msgspec
@@ -98,5 +99,6 @@ def test_each_number_has_one_text_with_its_exact_value(seeds):
         digits = rng.randint(-(10**25), 10**25) // 10 ** rng.randrange(26)
         exponent = rng.randint(-40, 20)
         spellings = [f"{digits}e{exponent}", f"{digits * 100}.0E{exponent - 2}"]
+        spellings.append(f"{Decimal(spellings[0]):f}")
         (text,) = {canonical_json(json.loads(it, parse_float=WrittenFloat)) for it in spellings}
         assert json.loads(text, parse_float=Fraction) == Fraction(spellings[0]), seed

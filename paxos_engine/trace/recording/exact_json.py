@@ -12,6 +12,7 @@ _encode_sorted: Final = json.JSONEncoder(sort_keys=True, ensure_ascii=False).enc
 
 _EXACT: Final = Context(prec=MAX_PREC, traps=[])
 _EXPONENT: Final = re.compile(r"e(?<=\de)[+-]")  # a search is fastest if it begins with a letter
+_SHORTEST_DECIMAL: Final = re.compile(r"-?(?!0\.0{6})\d+\.\d*[1-9]")
 
 
 class WrittenFloat(float):
@@ -43,6 +44,8 @@ def _with_exact_numbers(raw: Any) -> str:
 
 def _exact_number(written: str) -> str:
     """Write 1.50 as 1.5, and 1.0 as 1, because some languages cannot tell them apart."""
+    if _SHORTEST_DECIMAL.fullmatch(written):  # most are, and `Decimal` is slow
+        return written
     number = _EXACT.create_decimal(written).normalize(_EXACT)
     is_whole = number == number.to_integral_value()
     return str(int(number)) if is_whole else str(number).lower()

@@ -6,7 +6,6 @@ import io
 import math
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import suppress
 from itertools import chain, islice
 from typing import Final
 
@@ -119,11 +118,13 @@ class PlainLog:
         """Also yield the skipped lines that have such fields. The flag is False for those."""
         for name, length in self._lengths.items():
             for place, text in islice(self._numbered(name), length):
-                with suppress(TraceFormatError):
+                try:
                     read = read_plain_line(text)
-                    line = read if isinstance(read, PlainLine) else self._lookalike(read)
-                    if line and self._fits(line):
-                        yield place, line, line is read and not self.is_received(line)
+                except TraceFormatError:
+                    continue
+                line = read if isinstance(read, PlainLine) else self._lookalike(read)
+                if line and self._fits(line):
+                    yield place, line, line is read and not self.is_received(line)
 
     def is_received(self, line: PlainLine) -> bool:
         """Return whether a line is skipped despite its name, because it seems to be a message."""
