@@ -1,5 +1,6 @@
 """A result that fits no datagram is an error which says that the command has taken effect."""
 
+import json
 import pickle
 import random
 
@@ -8,6 +9,7 @@ import pytest
 from paxos_engine import ClusterConfig, OutcomeUnknown, Reply, ResultTooLong, connect
 from paxos_engine.roles.history.log import MAX_RESULT_BYTES, clipped
 from paxos_engine.runtime.long_results import whole_or_error
+from tests.distributed.commands import run
 from tests.distributed.harness import LocalCluster
 from tests.runtime.driving import WAIT_TIMEOUT, new_cluster
 
@@ -84,3 +86,13 @@ def test_a_connection_raises_the_error(tmp_path):
         connect(tmp_path / "c", WAIT_TIMEOUT) as connection,
     ):
         check_long_result(connection)
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+def test_submit_fails_and_says_that_the_command_has_taken_effect(tmp_path):
+    nodes = {"leaders": 1, "acceptors": 1, "clients": 1}
+    with LocalCluster(tmp_path / "c", machine=f"{__name__}:Binary", **nodes):
+        result = run("submit", tmp_path / "c", "70000", "--json")
+    assert (result.exit_code, json.loads(result.stdout)["outcome"]) == (4, "too long")
+    assert "has taken effect" in result.stderr

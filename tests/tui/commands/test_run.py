@@ -148,3 +148,10 @@ def test_a_run_ends_when_the_reader_of_its_recording_does(options: tuple[str, ..
         finally:
             process.kill()
         assert b"Traceback" not in process.stderr.read()
+
+
+def test_its_commands_are_independent(tmp_path: Path) -> None:
+    recording = tmp_path / "run.jsonl"
+    assert call("run", "--commands", "1", "--record", str(recording)).returncode == 0
+    # The command that opens an ordered session has an `oldest`.
+    assert set(re.findall(r'"open session"(.)', recording.read_text())) == {"}"}
