@@ -6,6 +6,7 @@ import pytest
 
 from paxos_engine.grader.counterexample import replay
 from paxos_engine.grader.levels import FAULT_MODELS, Level
+from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import LOG_STAGES, STAGES, grade, stages_of
 from tests.grader.paces import LATE_NACK, LOG_PACES, TIMEOUT, VALUE_PACES, paced
@@ -95,6 +96,12 @@ def test_a_mistake_is_found_with_a_run_that_replays(load, mistake, is_log):
     assert counterexample.fault.is_unsafe
     with load(MISTAKES[mistake], is_log=is_log) as program:
         assert replay(program, counterexample).fault is counterexample.fault
+
+
+def test_the_cause_says_if_the_acceptor_has_an_order_of_its_own(load):
+    with load(MISTAKES["only the acceptor compares as text"], is_log=True) as program:
+        story = narrate(program, long_runs(program).counterexample)
+    assert story.focus.detail.endswith("which is higher for your acceptor")
 
 
 @pytest.mark.quick_one_in(5)

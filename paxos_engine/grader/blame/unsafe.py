@@ -532,7 +532,8 @@ def _ignored_report(evidence: Evidence, proposal: Sent, promises: dict[int, Sent
     if lower:
         kind = "wrong report"
         what = f"takes {_report_text(lower[0])}"
-        fact += ", which is higher"
+        looks_lower = promise.message.voted < lower[0].message.voted
+        fact += ", which is higher for your acceptor" if looks_lower else ", which is higher"
     else:
         kind = "report ignored"
         what = f"proposes {value}"
