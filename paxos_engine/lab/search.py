@@ -124,6 +124,9 @@ def break_it(
     elif _needs_new_disks(start.rules):
         note = "This rule needs heartbeats, and enough acceptors to replace the disk of one."
         progress = replace(progress, note=note)
+    elif rule == "apply-early" and not lab.config.in_order:
+        note = "This rule needs ordered commands, so enter the lab from scenario S32."
+        progress = replace(progress, note=note)
     elif lab.is_single and rule in BEYOND:
         note = f"One instance may be too little for this rule: {BEYOND[rule]}."
         progress = replace(progress, note=note)

@@ -48,7 +48,7 @@ def play(lab, finding):
     ],
 )
 def test_each_safety_rule_is_broken_by_moves_that_the_right_rules_survive(rule, find):
-    lab = Lab()
+    lab = Lab.from_scenario("S32") if rule == "apply-early" else Lab()
     finding = find(lab, rule)
     assert (lab.moves, lab.entries) == ((), [])
     play(lab, finding)
@@ -134,6 +134,7 @@ def test_rules_that_the_search_cannot_expose_are_explained():
         break_it(Lab(), "never-again")
     with pytest.raises(LabError, match="own-value"):
         break_it(Lab(), "own-valeu")
+    assert "from scenario S32" in next(break_it(Lab(), "apply-early")).summary
     assert "in two instances" in next(break_it(Lab.single(), "apply-twice")).summary
     *_, end = break_it(Lab.single(), "no-floor", max_tries=3)
     assert "needs heartbeats" in end.summary
