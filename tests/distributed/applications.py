@@ -13,10 +13,10 @@ import time
 TIMEOUT = 30
 
 
-def connect():
+def connect(timeout=TIMEOUT):
     import paxos_engine  # after any patching
 
-    return paxos_engine.connect(sys.argv[1], TIMEOUT)
+    return paxos_engine.connect(sys.argv[1], timeout)
 
 
 def patch(**options):
@@ -104,7 +104,7 @@ def exit_early():
     """Exit while a callback keeps the connection from sending."""
     import threading
 
-    connection = connect()
+    connection = connect(TIMEOUT / 6)  # so that the exit gives up before the callback ends
     is_blocked = threading.Event()
 
     def block(outcome):

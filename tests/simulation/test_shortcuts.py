@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine.checks.linearizability import ClientHistory
+from paxos_engine.checks.linearization_search import Budget
 from paxos_engine.roles.events import Entry, Restarted
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import RunChecker, run_plan
@@ -36,6 +37,7 @@ def test_the_filtered_client_history_equals_the_full_one() -> None:
         checker = RunChecker()
         full = ClientHistory()
         run_plan(generate_plan(seed), (checker.observe, full.observe, entries.append))
-        assert checker._clients._by_key() == full._by_key()
+        budget = Budget(1_000_000)
+        assert checker._clients._by_key(budget) == full._by_key(budget)
         assert not checker._clients.inherited
     assert any(isinstance(entry.event, Restarted) and entry.event.accepted for entry in entries)
