@@ -29,8 +29,14 @@ def test_the_program_of_the_readme_prints_what_was_chosen(tmp_path: Path) -> Non
             "| a single command: median, p99 | {} ms, {} ms | {} ms, {} ms |",
             "| five acceptors | {} ms | {} ms | PySyncObj: {} ms, {} ms |",
         ),
-        ("| 256 commands outstanding | {}/s | {}/s |", "| the default | {}/s | PySyncObj: {}/s |"),
-        ("with batching | {}/s | {}/s |", "a-batch) | {}/s | PySyncObj with batching: {}/s |"),
+        (
+            "without batching (our default) | {}/s | {}/s |",
+            "| the default | {}/s | PySyncObj without batching: {}/s |",
+        ),
+        (
+            "with batching (PySyncObj's default) | {}/s | {}/s |",
+            "a-batch) | {}/s | PySyncObj's default, with batching: {}/s |",
+        ),
         ("our median is {} ms, and etcd's {} ms", "a single command, median | {} ms | etcd: {} ms"),
     ],
 )
