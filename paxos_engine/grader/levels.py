@@ -49,7 +49,9 @@ FAULT_MODELS: Final = {
 """The levels of safety, with the faults that each allows."""
 
 
-def grade_level(program: Program, level: Level, effort: int = 1) -> Grade:
+def grade_level(
+    program: Program, level: Level, stages: Sequence[Stage] | None = None, effort: int = 1
+) -> Grade:
     """Search for a fault that keeps a file from `DECIDES`, or from a level of safety."""
     if level is Level.DECIDES:
         result = Grade(error=first_error(program))
@@ -57,7 +59,7 @@ def grade_level(program: Program, level: Level, effort: int = 1) -> Grade:
             result.counterexample = shorten(program, counterexample)
         return result
     model = FAULT_MODELS[level]
-    stages = stages_of(program, effort)
+    stages = stages_of(program, effort) if stages is None else stages
     if program.is_log:
         return grade(
             program, stages=[stage._replace(progress=False) for stage in stages], model=model
