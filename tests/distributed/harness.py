@@ -123,6 +123,11 @@ class LocalCluster:
     def status(self, node: str) -> NodeStatus:
         return self.request(node, GetStatus())
 
+    def wait_until_applied(self, instance: int) -> None:
+        """Wait until every leader reports `instance`. A status can be older than a reply."""
+        leaders = self.spec.leaders
+        wait_for(lambda: all((self.status(name).applied or 0) >= instance for name in leaders))
+
     def control(self, node: str, action: Action) -> None:
         """Act on a node, and wait for the status that follows."""
         self.request(node, Control(action))

@@ -186,7 +186,7 @@ def test_the_way_back_from_a_changed_price_keeps_the_total(tmp_path, monkeypatch
     with cluster:
         count(cluster, 10)
         (leader,) = {"L1", "L2"} - {cluster.wait_until_ready()}
-        wait_for(lambda: cluster.status("L1").applied == cluster.status("L2").applied)
+        cluster.wait_until_applied(11)
         module.write_text(TILL.format(price="(5 if self.total < 50 else 70)" if is_stored else 70))
         result = run("restart", cluster.directory, leader)
         assert result.exit_code == (not is_stored)

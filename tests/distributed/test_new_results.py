@@ -46,9 +46,9 @@ def set_price(cluster, price):
 
 def submit(cluster, *values):
     with connect(cluster.directory, TIMEOUT) as connection:
-        results = [connection.submit(value).result(TIMEOUT).result for value in values]
-    wait_for(lambda: cluster.status("L1").applied == cluster.status("L2").applied)
-    return results[-1]
+        replies = [connection.submit(value).result(TIMEOUT) for value in values]
+    cluster.wait_until_applied(replies[-1].instance)
+    return replies[-1].result
 
 
 def refusal(*command):
