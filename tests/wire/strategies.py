@@ -176,7 +176,8 @@ def for_any(**examples: st.SearchStrategy[Any]) -> Callable[..., Any]:
 
 def forge(head: Any = HEAD, content: Any = (), version: int = VERSION, key: bytes = KEY) -> bytes:
     """Return a datagram with a valid MAC and any head and content; bytes are not re-encoded."""
-    header, payload = (x if isinstance(x, bytes) else msgpack.packb(x) for x in (head, content))
+    pack = msgpack.Packer(unicode_errors="surrogatepass").pack
+    header, payload = (x if isinstance(x, bytes) else pack(x) for x in (head, content))
     header = (1).to_bytes(6, "big") + len(header).to_bytes(2, "big") + header
     mac = blake2b(
         bytes([version]), digest_size=MAC_BYTES, key=key, person=_personalization(payload)

@@ -243,7 +243,7 @@ def test_nonsense_with_a_right_mac_raises_nothing_but_a_wire_error(head: Any, co
 def test_a_message_with_nonsense_in_a_field_is_refused_or_is_a_proper_message(message, junk):
     [(data, _)] = CODEC.encode("L1", 1, ["A1"], [message])
     head_ends = 25 + int.from_bytes(data[23:25], "big")
-    [fields] = msgpack.unpackb(data[head_ends:])
+    [fields] = msgpack.unpackb(data[head_ends:], unicode_errors="surrogatepass")
     decoded = []
     for at, field in enumerate(fields):
         for other in (field, junk, 0, 1, -1, None, "", []):
