@@ -672,8 +672,11 @@ async def test_the_menu_asks_about_a_branch_that_is_not_shown_and_not_saved(site
         await click(page, "nav a[href='#lab']")
         await opened(page, "#lab=")
         await make_moves(page)
-        await press(page, "backspace " * 10 + "2")
+        await press(page, "backspace " * 10)
+        await holds(page, f"!({HOLDS_BACK_CLOSING})")
+        await press(page, "2")
         await see(page, r"branch B, move 1\b")
+        await holds(page, HOLDS_BACK_CLOSING)  # the page hears of a move one frame after the screen
         await click(page, "nav a[href='#course']")
         await asks_and_stays(page)
 
