@@ -148,6 +148,9 @@ def test_a_state_that_init_has_accepted_starts(cluster, tmp_path, from_backup):
     submit(cluster, "size", 45)
     source = tmp_path / "file.backup" if from_backup else cluster.directory
     if from_backup:
+        # Until a leader has compacted, its backup has only commands, and nothing to restore.
+        cluster.wait_until_applied(46)
+        wait_for(lambda: all(cluster.status(name).kept < 46 for name in cluster.spec.leaders))
         assert run("backup", cluster.directory, source).exit_code == 0
     cluster.stop()
     new = tmp_path / "new"
