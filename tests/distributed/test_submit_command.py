@@ -37,13 +37,14 @@ def test_content_is_stored_as_given(directory: Path, arguments: str, content: st
 @pytest.mark.parametrize(
     ("arguments", "reason"),
     [
-        ("'set \"my key\" 5'", "KEY cannot contain spaces"),
         ('cas k "a b"', "NEW is missing"),
-        ("cas lock me (none)", "cas removes no key: write del KEY"),
-        ("'cas lock me (none)'", "cas removes no key: write del KEY"),
+        ("cas lock me (none)", "release a lock with cas KEY OWNER free"),
+        ("'cas lock me (none)'", "release a lock with cas KEY OWNER free"),
         ("get a b", "too many words"),
         ("keys a b", "too many words: write keys [PREFIX]"),
         ("set x = 1", "leave out the ="),
+        ("'set port 80  # the default'", "a comment would be stored too"),
+        ("set port 80 # the default", "a comment would be stored too"),
         ("set k v --value-file -", "write set KEY --value-file FILE"),
         ("- --value-file -", "write set KEY --value-file FILE"),
         ("set k --value-file /no/such/file", "No such file"),
@@ -86,6 +87,9 @@ def test_lines_of_standard_input_take_effect_in_order(directory: Path, encoding:
         (b"incr m 5", "too many words"),
         (b"set m caf\xe9", "save the input as UTF-8"),
         (b'set m "cd work', "quote before CONTENT is not closed"),
+        (b'set "m n" "cd work', "quote before CONTENT is not closed"),
+        (b"set m 80  # the default", "a comment would be stored too"),
+        (rb'SET m "a \"q\" b"', "a backslash escapes no quote"),
         pytest.param(b"x" * 60_001, "60,000", id="long value"),
         pytest.param(b" " * 200_000, "100,000", id="long line"),
     ],
@@ -97,31 +101,6 @@ def test_the_first_bad_line_ends_the_input(directory: Path, line: bytes, reason:
     assert (last["line"], last["outcome"], reason in last["error"]) == (3, "not sent", True)
     assert result.stderr.startswith("paxos-tui: line 3: ")
     assert run("submit", directory, "get m").output == "1\n"
-
-
-@pytest.mark.parametrize(
-    ("line", "content", "warns"),
-    [
-        ("set c 1 # the first", "1 # the first", True),
-        ('SET c "a b"\t#note', '"a b"\t#note', True),
-        ("set c # to do", "# to do", True),
-        ("set c 1 // the first", "1 // the first", True),
-        ('set c "1 # meant"', "1 # meant", False),
-        ("set c #fff", "#fff", False),
-        ("set c http://a/b#c", "http://a/b#c", False),
-    ],
-)
-def test_a_comment_that_is_stored_is_reported(directory: Path, line, content, warns) -> None:
-    result = run("submit", directory, "-", stdin=f"\n{line}\nget c".encode())
-    assert (result.exit_code, result.stdout) == (0, f"ok\n{content}\n")
-    assert result.stderr.count("line 2: the comment was stored too") == warns
-    assert ("comment" in run("submit", directory, line).stderr) is warns
-
-
-@pytest.mark.slow
-def test_a_comment_in_the_arguments_is_reported_unless_it_is_quoted(directory: Path) -> None:
-    assert "comment" in run("submit", directory, "set", "c", "1", "#", "first").stderr
-    assert not run("submit", directory, "set", "c", "1 # meant").stderr
 
 
 @pytest.mark.slow

@@ -43,7 +43,7 @@ def test_text_that_needs_no_normalising_is_unchanged(value: str) -> None:
     [
         (" \t", "the value is empty"),
         ('set "my key" 5', "KEY cannot contain spaces"),
-        ("cas k 'a b'", "OLD cannot contain spaces"),
+        ("cas k 'a b' c", "OLD cannot contain spaces"),
         ('set "my key 5', "quote before KEY is not closed"),
         ('set "k"5', "a space must follow"),
         ('set k ""', "CONTENT cannot be empty"),
@@ -68,7 +68,7 @@ def test_words_from_a_shell_are_kept_exactly() -> None:
         verb, count = rng.choice([("SET", 2), ("get", 1), ("del", 1), ("incr", 1), ("cas", 3)])
         words = [any_text(rng) for _ in range(count)]
         if verb == "cas" and words[2] == "(none)":
-            with pytest.raises(ValueError, match="write del KEY"):
+            with pytest.raises(ValueError, match="cas KEY OWNER free"):
                 parse_words([verb, *words])
             continue
         read, *arguments = read_command(parse_words([verb, *words]))

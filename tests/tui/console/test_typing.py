@@ -174,10 +174,13 @@ async def test_a_line_end_is_no_part_of_a_value_and_pasted_lines_are_commands_ea
 
 
 @pytest.mark.slow
-async def test_the_lab_warns_of_a_stored_comment() -> None:
+async def test_the_lab_refuses_a_comment_and_takes_spaces_in_quotes() -> None:
     async with open_lab() as console:
         console.press_at_once("sset n 3 # three\r")
-        await console.wait_for_status("The comment is stored too.")
+        await console.wait_for_question("a comment would be stored too")
+        await console.close()
+        console.press_at_once('sset "a b" ""\r')
+        await console.wait_for_text('set: "a b"')
 
 
 @pytest.mark.slow
