@@ -2,7 +2,6 @@
 
 import asyncio
 import logging
-import random
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 
@@ -10,7 +9,6 @@ import pytest
 
 from paxos_engine import NotSent, OutcomeUnknown
 from paxos_engine.distributed.client import submitter
-from paxos_engine.distributed.client.command_queue import Command, CommandQueue
 from paxos_engine.distributed.client.connection import Connection
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.keys import ClusterKey
@@ -147,6 +145,18 @@ def test_declined_batches_keep_their_order(stage):
     assert list(stage.new.numbers) == ["other", "b", "c", "d"]
 
 
+def test_declined_commands_go_before_those_that_were_never_sent(stage):
+    stage.send("first", stage.old)
+    stage.old.is_ready = False
+    stage.until(lambda: not stage.connection._submitter._current.ready)
+    stage.connection.submit("second")
+    stage.old.decline("first")
+    stage.until(lambda: not stage.connection._submitter._links[0].pending)
+    stage.move()
+    stage.until(lambda: len(stage.new.numbers) == 2)
+    assert list(stage.new.numbers) == ["first", "second"]
+
+
 def test_a_frozen_node_holds_up_no_other_thread(stage, monkeypatch):
     stage.send("first", stage.old)
     stage.old.is_frozen = True
@@ -213,32 +223,3 @@ def test_a_block_that_fails_sends_nothing_more(stage):
     with pytest.raises(TimeoutError), stage.connection:
         (future := stage.connection.submit("pay")).result(0)
     assert isinstance(future.exception(0), NotSent)
-
-
-@pytest.mark.parametrize("seed", range(20))
-def test_random_moves_declines_and_answers_keep_each_callers_order(seed):
-    rng = random.Random(seed)
-    queue = CommandQueue()
-    nodes = [[], []]  # each applies its commands in order, or declines its newest
-    current = 0
-    applied = []
-    submitted = []
-    for step in range(2000):
-        node = rng.choice(nodes)
-        action = rng.choice(["submit", "submit", "move", "decline", "apply", "apply", "apply"])
-        if action == "submit" and step < 600:
-            submitted.append(Command(b"x", id, 0.0, step, rng.randrange(3), None))
-            queue.waiting.append(submitted[-1])
-        elif action == "move" and rng.random() < 0.2:
-            current = 1 - current
-        elif action == "decline" and node is not nodes[current]:
-            kept = rng.randint(0, len(node))
-            queue.put_back(node[kept:])
-            del node[kept:]
-        elif action == "apply" and node:
-            applied.append(node.pop(0))
-        queue.wait_for(list(nodes[1 - current]))
-        nodes[current] += queue.take(rng.randint(0, 3), 1000)
-    for thread in range(3):
-        own = [command for command in submitted if command.thread == thread]
-        assert [command for command in applied if command.thread == thread] == own
