@@ -126,6 +126,14 @@ def test_a_successor_needs_the_old_results_or_the_option(tmp_path, accepts):
         assert submit(successor, "total") == ("360" if accepts else "30")
 
 
+def test_a_successor_says_that_a_hash_is_damaged(tmp_path):
+    with new_shop(tmp_path, 10) as cluster:
+        submit(cluster, "sell")
+    ResultHashFile(cluster.spec.data_dir("L1"), cluster.spec.id).path.write_bytes(b"torn")
+    made = run_process("init", tmp_path / "new", "--from", cluster.directory)
+    assert (made.returncode, "it is damaged" in made.stderr) == (0, True)
+
+
 def test_status_fails_while_leaders_differ_and_its_advice_works(tmp_path):
     with new_shop(tmp_path, "os.getpid()", snapshot_every=2) as cluster:
         total = submit(cluster, "sell", "total", "total", "total")

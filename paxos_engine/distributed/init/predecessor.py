@@ -109,8 +109,11 @@ class Predecessor(ABC):
         """Return what the leaders have stored of their results, as far as it can be read."""
         found = []
         for leader in self.leaders:
-            with suppress(OSError):  # its log is then left out too, with the reason
-                found.append(ResultHashFile(self._data_dir(leader), self.id).read())
+            file = ResultHashFile(self._data_dir(leader), self.id)
+            try:
+                found.append(file.read())
+            except OSError as error:
+                self.warnings.append(f"{file.path} was not compared: {error.strerror or error}")
         return [result for result in found if result is not None]
 
     def read_remains(self) -> Remains:
