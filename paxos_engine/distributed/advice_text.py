@@ -109,6 +109,8 @@ def _repair(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> list[Step]:
             if put_back and all(node.log_state == "moved" for node in running):
                 first = first.after(f"{_put_back(advice.lost)}, or")
             return [first, *_then(rest)]
+        case "discard":
+            return list(_discard(spec, advice.nodes))
         case "wait":
             first = Step(f"wait until status shows {_names(advice.nodes)} as up and caught up")
             first = first.after(f"keep {_names(running)} running, and") if running else first
@@ -147,13 +149,9 @@ def restart_command(spec: ClusterSpec, nodes: Nodes) -> str:
 def undo_steps(spec: ClusterSpec, leader: NodeStatus, witnesses: Nodes) -> list[Step]:
     """Return the way back for a leader whose results differ from those of `witnesses`."""
     text = f"{_on_host(spec, leader)}put the earlier state machine back, and run"
-    command = restart_command(spec, [leader])
-    if not witnesses:
-        # Nothing that runs has the earlier results, so the way back looks like a change too.
-        return [Step(text, f"{command} --force").after("unless this restart was the way back,")]
     return [
         Step(f"keep {_names(witnesses)} running: a takeover by {leader.name} changes the answers"),
-        Step(text, command),
+        Step(text, restart_command(spec, [leader])),
         _discard_results(spec, leader, f"if {leader.name} still differs"),
     ]
 
@@ -173,6 +171,18 @@ def mend_steps(spec: ClusterSpec, leader: NodeStatus, *, had_differed: bool) -> 
 def _discard_results(spec: ClusterSpec, leader: NodeStatus, condition: str) -> Step:
     text = f"{condition}, it has stored wrong results: move its data/{leader.name} away, and follow"
     return Step(text, f"paxos-tui status {_directory(spec)}")
+
+
+def _discard(spec: ClusterSpec, leaders: Nodes) -> Iterator[Step]:
+    """Yield the steps that give `leaders` the primary's results."""
+    yield Step(f"keep the primary running, and give {_names(leaders)} the same code and settings")
+    for node in leaders:  # before the process ends, or `up` would start it from that disk again
+        yield Step(f"{_on_host(spec, node)}move {_directory(spec, node)}/data/{node.name} away")
+    yield from _then(_replace(spec, leaders))
+    yield Step(
+        "if the results differ again, the state machine is not deterministic: correct it, start"
+        " every up once with --accept-new-results, and follow status again"
+    )
 
 
 def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:

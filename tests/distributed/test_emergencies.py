@@ -170,10 +170,10 @@ def test_leaders_with_their_own_hash_seeds_reveal_the_order_of_a_set(tmp_path, m
     options = {"machine": "set_order:Machine", "acceptors": 1, "clients": 1, "on_thread": True}
     with ExitStack() as stack:
         first, second = start_machines(tmp_path, stack, "L1 A1 C1", "L2", **options)
-        count(first, 2)
-        wait_for(lambda: first.status("L1").applied == second.status("L2").applied >= 3)
+        count(first, 1)
+        wait_for(lambda: first.status("L1").applied == second.status("L2").applied >= 2)
         assert first.status("L1").earlier_hashes.keys() >= {2}
-        assert kinds(status(first)) == ["diverged"]
+        assert kinds(status(first, timeout=3)) == ["diverged"]
 
 
 @pytest.mark.slow
@@ -190,17 +190,18 @@ def test_the_way_back_from_a_changed_price_keeps_the_total(tmp_path, monkeypatch
         module.write_text(TILL.format(price="(5 if self.total < 50 else 70)" if is_stored else 70))
         result = run("restart", cluster.directory, leader)
         assert result.exit_code == (not is_stored)
-        count(cluster, 20)
+        count(cluster, 1)
         if is_stored:
-            wait_for(lambda: cluster.status(leader).extent.chosen >= 31)
+            wait_for(lambda: cluster.status(leader).extent.chosen >= 12)
+            wait_for(lambda: all(cluster.status(name).refusal for name in cluster.spec.clients))
         module.write_text(TILL.format(price="(2 + 3)"))
         way_back = run("restart", cluster.directory, leader)
         assert way_back.exit_code == is_stored
         if is_stored:
             assert f"move its data/{leader} away" in " ".join(way_back.stderr.split())
             cluster.spec.data_dir(leader).rename("away")
-            for command in commands_in(status(cluster)):
+            for command in commands_in(status(cluster, timeout=3)):
                 type_in(command)
             wait_for(lambda: cluster.status(leader).takes_part)
         type_in(f"restart {cluster.directory} L1 L2")
-        assert run("submit", cluster.directory, "total").output == "150\n"
+        assert run("submit", cluster.directory, "total").output == "55\n"

@@ -135,10 +135,10 @@ def test_a_successor_says_that_a_hash_is_damaged(tmp_path):
 
 
 def test_status_fails_while_leaders_differ_and_its_advice_works(tmp_path):
-    with new_shop(tmp_path, "os.getpid()", snapshot_every=2) as cluster:
-        total = submit(cluster, "sell", "total", "total", "total")
+    with new_shop(tmp_path, "os.getpid()", snapshot_every=1) as cluster:
+        total = submit(cluster, "sell")
         status = run("status", cluster.directory)
-        assert (status.exit_code, ACCEPT in status.stderr) == (1, True)
+        assert (status.exit_code, ACCEPT in status.stdout) == (1, True)
         assert run("status", cluster.directory, "--json").exit_code == 1
     set_price(cluster, 10)
     try:

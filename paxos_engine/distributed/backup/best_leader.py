@@ -17,10 +17,19 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, addresses_text
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.state_hashes import differing_followers
+from paxos_engine.distributed.status import ROUND_SECONDS, StatusPoller
 from paxos_engine.runtime.config import ConfigError
 
 STRAGGLER_SECONDS: Final = 2.0
 """How long the other leaders get once one has a history, which may end with its process."""
+
+
+def agreeing_leaders(spec: ClusterSpec, key: ClusterKey) -> list[str]:
+    """Return the leaders except those whose state is known to differ from the primary's."""
+    with StatusPoller(spec, key, spec.leaders) as poller:
+        differing = {node.name for node in differing_followers(poller.poll(ROUND_SECONDS))}
+    return [name for name in spec.leaders if name not in differing]
 
 
 def ask_leaders(spec: ClusterSpec, key: ClusterKey, timeout: float) -> dict[str, int]:
