@@ -90,7 +90,7 @@ def test_a_command_in_a_node_that_is_cut_off_ends_once_another_node_is_ready(
             with monkeypatch.context() as patch:
                 patch.setattr("paxos_engine.Connection._eager", True)
                 for timeout in (0.3, 1, 3, 10):  # on a busy machine, it takes time to be sent
-                    submit = run("submit", cluster.directory, "x", "--timeout", timeout)
+                    submit = run("submit", cluster.directory, "set x 1", "--timeout", timeout)
                     if submit.exit_code != 2:
                         break
             assert (submit.exit_code, "may still take effect" in submit.stderr) == (1, True)

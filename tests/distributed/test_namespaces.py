@@ -160,7 +160,7 @@ def test_answers_are_linearizable_through_loss_cut_links_and_kills(
             break
         with fault(site, kind, rng):
             time.sleep(rng.choice((1, 2, 7)))  # TCP connections outlast only the short cuts
-        site.run("submit", f"after {kind}")
+        site.run("submit", f"set after {kind}")
     driver.stdin.close()
     assert driver.wait(5 * TIMEOUT) == 0
     history = [Operation(**json.loads(line)) for line in file.read_text().splitlines()]

@@ -41,10 +41,9 @@ class CommandLineStore:
         assert run("submit", self._directory, *words, stdin=value.encode()).output == "ok\n"
 
     def get(self, key: str) -> str | None:
-        """Ask `keys` too, because a missing key is printed like the text "(none)"."""
+        """Return None for the exit code 5."""
         code, text = self._submit("get", key)
-        assert code == 0
-        return None if text == "(none)" and key not in self.keys(key) else text
+        return {0: text, 5: None}[code]
 
     def delete(self, key: str) -> bool:
         """Return whether the key was there."""

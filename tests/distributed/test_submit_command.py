@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import sys
 from collections.abc import Iterator
@@ -27,7 +28,17 @@ def directory(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 
 @pytest.mark.parametrize(
     ("arguments", "content"),
-    [('set k "a  b"', "a  b"), ("set k -5 --timeout=20", "-5"), ("-- set k -h", "-h")],
+    [
+        ('set k "a  b"', "a  b"),
+        ("set k -5 --timeout=20", "-5"),
+        ("-- set k -h", "-h"),
+        ('set k "-3 hours"', "-3 hours"),
+        ("set k -5h", "-5h"),
+        ("set k -.5h ago", "-.5h ago"),
+        ("-- set k --raw", "--raw"),
+        ("-- set k 'ls --json'", "ls --json"),
+        ("set k '1 # meant'", "1 # meant"),
+    ],
 )
 def test_content_is_stored_as_given(directory: Path, arguments: str, content: str) -> None:
     assert run("submit", directory, *shlex.split(arguments)).output == "ok\n"
@@ -48,6 +59,15 @@ def test_content_is_stored_as_given(directory: Path, arguments: str, content: st
         ("set k v --value-file -", "write set KEY --value-file FILE"),
         ("- --value-file -", "write set KEY --value-file FILE"),
         ("set k --value-file /no/such/file", "No such file"),
+        ("set k '' --value-file -", "write set KEY --value-file FILE"),
+        ("delete token", "'delete' is not a store command: write one of set, get, del, incr, cas,"),
+        ("'sett k v'", "keys, or add --only-order"),
+        ("'set: k v'", "not a store command"),
+        ("set k v --raw", "write get KEY --raw"),
+        ("- --raw", "write get KEY --raw"),
+        ("get k --raw --json", "no --json"),
+        ("-- set k v --timeout 5", "'--timeout' would be stored: put options before --"),
+        ("-- set k --value-file f", "'--value-file' would be stored"),
         ("set opt -h", "put -- before the value"),
         ("set opt --help", "put -- before the value"),
         ("set opt 1 --jsno", "'--jsno' looks like an option"),
@@ -64,14 +84,61 @@ def test_help_is_shown_without_a_value(arguments: str) -> None:
     assert "Usage:" in run("submit", *arguments.split()).stdout
 
 
-def test_a_value_that_is_only_ordered_is_reported(directory: Path) -> None:
-    result = run("submit", directory, "put", "x", "2")
-    assert (result.exit_code, result.stdout) == (0, "ordered\n")
-    assert "only ordered" in result.stderr
-    for value, only_ordered in (("put x 2", True), ("SET x 2", False)):
-        result = run("submit", directory, value, "--json")
-        assert json.loads(result.stdout)["only_ordered"] is only_ordered
-        assert bool(result.stderr) is only_ordered
+def test_other_text_is_ordered_on_request(directory: Path) -> None:
+    result = run("submit", directory, "put", "x", "2", "--only-order")
+    assert (result.exit_code, result.output) == (0, "ordered\n")
+    result = run("submit", directory, "-", "--only-order", "--json", stdin=b"put x 2\nSET x 2")
+    assert [json.loads(line)["only_ordered"] for line in result.stdout.splitlines()] == [
+        True,
+        False,
+    ]
+
+
+@pytest.mark.parametrize("option", ["--only-order", "--raw"])
+def test_the_options_of_the_store_are_refused_for_another_machine(tmp_path: Path, option) -> None:
+    run("init", tmp_path / "c", "--machine", "shop:Till")
+    assert "is for the key-value store" in mistake("submit", tmp_path / "c", "get k", option)
+
+
+@pytest.mark.parametrize("words", [["get", "absent"], ["GET absent"], ["get", "ab sent"]])
+def test_get_of_a_missing_key_exits_with_5(directory: Path, words: list[str]) -> None:
+    result = run("submit", directory, *words)
+    assert (result.exit_code, result.output) == (5, "(none)\n")
+    result = run("submit", directory, *words, "--raw")
+    assert (result.exit_code, result.output) == (5, "")
+
+
+def test_json_tells_a_missing_key_from_one_that_holds_none(directory: Path) -> None:
+    run("submit", directory, "set", "held", "(none)")
+    for key, code, missing in (("held", 0, False), ("absent", 5, True)):
+        result = run("submit", directory, "get", key, "--json")
+        assert (result.exit_code, json.loads(result.stdout)["missing"]) == (code, missing)
+
+
+@pytest.mark.parametrize(("last", "code"), [("keys", 5), ("cas absent a b", 3), ("delete a", 2)])
+def test_a_list_goes_on_after_a_missing_key(directory: Path, last: str, code: int) -> None:
+    result = run("submit", directory, "-", stdin=f"get absent\nset on 1\nget on\n{last}".encode())
+    assert (result.exit_code, result.stdout.split()[:3]) == (code, ["(none)", "ok", "1"])
+
+
+def test_del_of_a_missing_key_succeeds(directory: Path) -> None:
+    assert run("submit", directory, "del", "absent").exit_code == 0
+
+
+def test_quotes_in_a_line_hold_spaces_and_empty_text(directory: Path) -> None:
+    run("submit", directory, 'set "my key"', "--value-file", "-", stdin=b"v")
+    lines = b'get "my key"\nset e ""\nget e\nkeys "my k"\ndel "my key"'
+    result = run("submit", directory, "-", stdin=lines)
+    assert (result.exit_code, result.output) == (0, "v\nok\n\nmy key\nok\n")
+
+
+def test_a_lock_can_be_released_and_taken_as_the_refusal_advises(directory: Path) -> None:
+    run("submit", directory, "cas door (none) A")
+    advice = mistake("submit", directory, "cas door A (none)").replace("KEY", "door")
+    release, take = re.findall(r"cas door \w+ \w+", advice)
+    steps = [(release, "A"), (take, "B"), (release, "A"), (take, "C")]
+    results = [run("submit", directory, step.replace("OWNER", owner)) for step, owner in steps]
+    assert [result.exit_code for result in results] == [0, 0, 3, 3]
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
@@ -85,6 +152,8 @@ def test_lines_of_standard_input_take_effect_in_order(directory: Path, encoding:
     ("line", "reason"),
     [
         (b"incr m 5", "too many words"),
+        (b"delete m", "'delete' is not a store command"),
+        (b"# a heading", "'#' is not a store command"),
         (b"set m caf\xe9", "save the input as UTF-8"),
         (b'set m "cd work', "quote before CONTENT is not closed"),
         (b'set "m n" "cd work', "quote before CONTENT is not closed"),
@@ -127,6 +196,7 @@ def test_separate_words_are_stored_exactly(directory: Path, text: str) -> None:
 def test_an_argument_that_is_no_utf_8_comes_back_as_the_same_bytes(directory: Path) -> None:
     run("submit", directory, "set", "latin", os.fsdecode(b"caf\xe9"))
     assert run("submit", directory, "get", "latin").stdout_bytes == b"caf\xe9\n"
+    assert run("submit", directory, "get", "latin", "--raw").stdout_bytes == b"caf\xe9"
 
 
 def test_a_value_comes_unchanged_from_a_file_or_standard_input(directory: Path, tmp_path) -> None:
@@ -136,6 +206,13 @@ def test_a_value_comes_unchanged_from_a_file_or_standard_input(directory: Path, 
     run("submit", directory, "SET g", "--value-file", "-", stdin=text.encode())
     for key in "fg":
         assert json.loads(run("submit", directory, "get", key, "--json").stdout)["result"] == text
+        assert run("submit", directory, "get", key, "--raw").stdout_bytes == text.encode()
+
+
+def test_raw_output_refuses_a_value_that_has_no_bytes(directory: Path) -> None:
+    run("submit", directory, "set", "half", "\ud800")
+    assert "use --json" in mistake("submit", directory, "get", "half", "--raw")
+    assert json.loads(run("submit", directory, "get half", "--json").stdout)["result"] == "\ud800"
 
 
 @pytest.mark.parametrize(

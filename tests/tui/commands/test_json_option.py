@@ -124,7 +124,7 @@ def test_every_use_prints_json_with_any_further_option(use, folder):
         if name in NEED_PROCESSES and "demo" in arguments:
             sizes = {"leaders": 1, "acceptors": 1, "clients": 1}
             running.enter_context(LocalCluster(folder / "demo", on_thread=True, **sizes))
-            call("submit", "demo", "x")  # so that there is a history to save
+            call("submit", "demo", "set x 1")  # so that there is a history to save
         assert is_json(call(name, "--json", *arguments).stdout)
         for option in further_options(name):
             if option[0] in ("--json", *arguments):
