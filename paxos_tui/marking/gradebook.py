@@ -121,7 +121,8 @@ def _find_table(source: Decoded) -> tuple[Table, Roster]:
                 raise GradebookError(damage)
             return Table(rows, delimiter, source), roster
     raise GradebookError(
-        "this is no CSV export of a Canvas or Moodle gradebook, and no Moodle grading worksheet"
+        "this is no CSV export of a Canvas or Moodle gradebook,"
+        " and no Moodle grading worksheet with a maximum grade"
     )
 
 

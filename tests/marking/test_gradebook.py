@@ -196,6 +196,9 @@ def test_locks_in_an_unknown_language_get_a_warning(tmp_path, word, warnings):
         (GERMAN, ',"Nicht bestanden\nBestanden",Ja,-', "has a scale"),
         (GERMAN, '2,"1\n2\n3",Ja,-', "has a scale"),
         (ENGLISH, ",0.00,Yes,-", "has no grade"),
+        (ENGLISH.replace("Maximum grade,", ""), ",Yes,-", "has no grade"),
+        (ENGLISH.replace("Maximum grade", "Marking workflow state"), ",,Yes,-", "has no grade"),
+        (GERMAN.replace("Bestwertung,", ""), ",Ja,-", "no Moodle .* with a maximum grade"),
         (ENGLISH, ",10.00,Yes,-", "above the maximum of 10.00: lower --points"),
         (GERMAN, ',"11,99",Ja,-', "above the maximum of 11,99"),
     ],
@@ -203,6 +206,18 @@ def test_locks_in_an_unknown_language_get_a_warning(tmp_path, word, warnings):
 def test_marks_that_moodle_would_skip_are_refused(tmp_path, header, cells, words):
     with pytest.raises(GradebookError, match=words):
         _read(tmp_path, _worksheet(header, cells), "", Decimal(12))
+
+
+@pytest.mark.parametrize(
+    ("header", "cells"),
+    [
+        (ENGLISH.replace("Maximum grade", "Note maximale"), ',"20,00",Yes,-'),
+        ("Identifier,Full name,Status,Grade,Last modified (grade)", ",-"),
+    ],
+    ids=["only some headings are translated", "columns were deleted"],
+)
+def test_a_worksheet_without_the_heading_of_its_maximum_takes_points(tmp_path, header, cells):
+    assert _read(tmp_path, _worksheet(header, cells), "", Decimal(12)).points == 12
 
 
 def test_canvas_takes_more_than_its_points(tmp_path):
