@@ -9,6 +9,7 @@ from paxos_engine.grader.levels import FAULT_MODELS, Level
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import LOG_STAGES, STAGES, grade, stages_of
+from paxos_tui.grade_report.progress import grade_with_progress
 from tests.grader.paces import LATE_NACK, LOG_PACES, TIMEOUT, VALUE_PACES, paced
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -96,6 +97,24 @@ def test_a_mistake_is_found_with_a_run_that_replays(load, mistake, is_log):
     assert counterexample.fault.is_unsafe
     with load(MISTAKES[mistake], is_log=is_log) as program:
         assert replay(program, counterexample).fault is counterexample.fault
+
+
+def test_stuck_code_that_is_also_unsafe_is_called_unsafe(load, monkeypatch):
+    progress = next(stage for stage in STAGES if stage.progress)
+    monkeypatch.setattr("paxos_engine.grader.stages.STAGES", [progress, STAGES[-1]])
+    monkeypatch.setattr("paxos_engine.grader.shrinking.MAX_WORK", 0)
+    with load(MISTAKES["only the acceptor compares as text"] | {JUMP: "pass"}) as program:
+        assert grade(program, stages=[progress]).verdict == "stuck"
+        report = grade_with_progress(program, lambda *_: None, effort=2)
+    assert (report.grade.verdict, report.grade.cut) == ("unsafe", [])
+
+
+def test_code_that_is_only_stuck_keeps_its_counterexample(load):
+    with load({" // 2 + 1": ""}) as program:
+        stuck = grade(program, stages=STAGES[:1])
+        result = grade(program, stages=[*STAGES[:-1], STAGES[-1]._replace(runs=5)])
+    assert (result.verdict, result.counterexample) == ("stuck", stuck.counterexample)
+    assert ([search.size for search in result.searched[1:]], result.cut) == ([5], [])
 
 
 def test_the_cause_says_if_the_acceptor_has_an_order_of_its_own(load):

@@ -32,10 +32,10 @@ class LiveRuns:
 
     def __init__(self, runner: Runner) -> None:
         self._runner = runner
-        self._searches: dict[tuple[int, int], LogSearch] = {}  # by bounds
+        self._searches: dict[tuple[int, int, bool], LogSearch] = {}  # by bounds
 
     def answer(
-        self, bounds: tuple[int, int], model: tuple[bool, bool], progress: bool, seed: int
+        self, bounds: tuple[int, int, bool], model: tuple[bool, bool], progress: bool, seed: int
     ) -> tuple[Any, ...]:
         """Make a run, and return its `_Answer` as built-in tuples."""
         if seed == 0:
