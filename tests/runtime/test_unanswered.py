@@ -7,6 +7,7 @@ import random
 import sys
 import threading
 import weakref
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 from functools import partial
 from types import SimpleNamespace
@@ -18,7 +19,7 @@ from paxos_engine.distributed.client.connection import Connection
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.runtime import endings, lifecycle, submissions
-from paxos_engine.runtime.endings import Ending
+from paxos_engine.runtime.endings import NOTICE_SECONDS, Ending
 from tests.distributed.harness import LocalCluster
 from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, until
 from tests.runtime.interrupting import result_in_time
@@ -35,6 +36,11 @@ def end(client, **options):
 def small_cluster(acceptors=1, **options):
     timing = {"election_timeout": 0.1, "heartbeat_every": 0.02}
     return Cluster(ClusterConfig(leaders=1, acceptors=acceptors, **timing, **options))
+
+
+@pytest.fixture(autouse=True)
+def _no_notice(monkeypatch):
+    monkeypatch.setattr(endings, "NOTICE_SECONDS", FOR_EVER)
 
 
 @pytest.fixture
@@ -228,6 +234,60 @@ def test_an_end_during_ctrl_c_does_not_wait(silent):
 
     result_in_time(interrupt)
     assert isinstance(future.exception(0), OutcomeUnknown)
+
+
+def raise_and_handle(error, handler):
+    try:
+        raise error
+    except type(error):
+        handler()
+
+
+@pytest.mark.usefixtures("_patient")
+@pytest.mark.parametrize("how", ["stop", "finally", "nested error", "new cluster"])
+def test_an_end_waits_for_what_a_handler_of_ctrl_c_has_submitted(how):
+    cluster = small_cluster()
+    futures = []
+
+    def submit():
+        futures.extend(cluster.submit("incr n") for _ in range(300))
+
+    with suppress(KeyboardInterrupt), cluster:
+        try:
+            raise KeyboardInterrupt
+        finally:
+            if how == "nested error":
+                raise_and_handle(ValueError(), submit)
+            elif how == "new cluster":
+                with small_cluster() as cluster, ThreadPoolExecutor(1) as pool:
+                    pool.submit(submit)
+            else:
+                submit()
+            if how == "stop":
+                cluster.stop()
+    assert futures[-1].result(0).result == "300"
+
+
+def test_a_handled_ctrl_c_does_not_make_the_next_one_wait(silent):
+    client = silent(FOR_EVER)
+    raise_and_handle(KeyboardInterrupt(), lambda: client.submit("a"))
+    result_in_time(lambda: raise_and_handle(KeyboardInterrupt(), lambda: end(client)))
+    assert client.unanswered == 0
+
+
+def test_a_wait_of_two_seconds_is_logged_once(monkeypatch, caplog):
+    now = 0.0
+    monkeypatch.setattr(endings, "time", SimpleNamespace(monotonic=lambda: now))
+    monkeypatch.setattr(endings, "NOTICE_SECONDS", NOTICE_SECONDS)
+    ending = Ending(FOR_EVER)
+    ending.begin("the cluster stops", wait=True)
+    for _ in range(2):
+        ending.submitted += 10
+        for _ in ending.waiting():
+            now += 0.5
+            ending.ended += 1
+    line = "the cluster stops, but still waits for 6 unanswered commands (Ctrl-C gives them up)"
+    assert caplog.messages == [line]
 
 
 def test_wait_false_also_ends_the_wait_of_another_thread(silent, caplog):
