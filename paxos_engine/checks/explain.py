@@ -15,6 +15,7 @@ from paxos_engine.checks.voting.records import NOT_OVERRULED
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.trace.event_text import event_clauses
 from paxos_engine.trace.milestones import instance_of
+from paxos_engine.trace.view.shown_results import with_shown_results
 
 RULES_BY_NAME: Final = {rule.name: rule for rule in (*INVARIANTS, LINEARIZABLE, NOT_OVERRULED)}
 
@@ -45,7 +46,7 @@ def explain(
         has_clients: whether values name their clients; a user's own Paxos has none.
     """
     wanted = set(violation.evidence)
-    by_seq = {entry.seq: entry for entry in entries if entry.seq in wanted}
+    by_seq = {entry.seq: entry for entry in with_shown_results(entries) if entry.seq in wanted}
     found = [by_seq[seq] for seq in sorted(by_seq)]
     lines = [*_rule(violation, has_clients), f"Here, {violation.text}.", *causes]
     if hole:

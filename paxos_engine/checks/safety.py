@@ -144,9 +144,8 @@ class SafetyChecker:
             return violation
         if not self.violations:
             violation = self.recent.with_related(violation, entry)
-            shown = self.recent.find(violation.evidence)
             self.hole = self.unchecked
-            self.explanation = explain(violation, [*shown, entry], self.hole)
+            self.explanation = explain(violation, [*self.recent, entry], self.hole)
         self.violations.append(violation)
         self.found_at.append(entry.seq)
         return violation

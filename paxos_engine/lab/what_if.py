@@ -30,6 +30,7 @@ from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.origins import recorded_past
 from paxos_engine.scenarios.runner import perform
 from paxos_engine.simulation.cut import LabError
+from paxos_engine.trace.view.shown_results import with_shown_results
 from paxos_engine.trace.wording import counted
 
 NOTICEABLE_DELAY: Final = 0.01
@@ -254,7 +255,7 @@ def _loss_notes(lab: Lab, envelopes: Sequence[Envelope], wanted: int) -> list[st
 
 
 def _outcome(lab: Lab) -> _Outcome:
-    events = (entry.event for entry in lab.entries)
+    events = (entry.event for entry in with_shown_results([lab.header, *lab.entries]))
     answers = {f"{e.client}#{e.sequence}": e for e in events if isinstance(e, ev.Answered)}
     violation = violation_of(lab) or client_violation(lab)
     chosen = decisions(lab.entries, lab.checker)

@@ -14,6 +14,7 @@ from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.trace.event_text import decision_text
 from paxos_engine.trace.nack_causes import NackCauses
 from paxos_engine.trace.value_text import value_text
+from paxos_engine.trace.view.shown_results import with_shown_results
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,9 +106,11 @@ def _first_difference(
 
 def _decisions(lab: Lab, start: int, end: int) -> dict[str, list[str]]:
     """Describe what each node decides in `lab.entries[start:end]`."""
-    nack_causes = NackCauses([*lab.history(), *lab.entries[:end]])
+    history = list(lab.history())
+    entries = list(with_shown_results([*history, *lab.entries[:end]]))
+    nack_causes = NackCauses(entries)
     by_node: dict[str, list[str]] = {}
-    for entry in lab.entries[start:end]:
+    for entry in entries[len(history) + start :]:
         if text := decision_text(entry, nack_causes) or _leader_text(entry.event):
             by_node.setdefault(entry.node, []).append(text)
     return by_node

@@ -15,6 +15,7 @@ from paxos_engine.scenarios.model import DEFAULT_START, Setup
 from paxos_engine.simulation.shrink.liveness import Stuck
 from paxos_engine.trace.event_text import message_name, tell
 from paxos_engine.trace.value_text import format_instance_range, with_session_names
+from paxos_engine.trace.view.shown_results import with_shown_results
 from paxos_engine.trace.wording import listed
 from paxos_engine.variants.repeats import fold_repeats
 
@@ -100,7 +101,7 @@ def _steps(entries: Sequence[ev.Entry], evidence: Sequence[int], after: int = 0)
     bodies: dict[str, msg.Message] = {}
     received: dict[str, msg.Message] = {}  # by node, the last message
     steps: list[_Step] = []
-    for entry in entries:
+    for entry in with_shown_results(entries):
         event = entry.event
         node = entry.node
         if isinstance(event, ev.Sent):

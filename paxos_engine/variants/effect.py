@@ -23,6 +23,7 @@ from paxos_engine.scenarios.performance import Performance
 from paxos_engine.scenarios.runner import perform
 from paxos_engine.simulation.executors import Players
 from paxos_engine.trace.event_text import BodyLookup, tell
+from paxos_engine.trace.view.shown_results import with_shown_results
 from paxos_engine.variants.runs import Run
 
 RUNS_PER_TASK: Final = 4
@@ -130,7 +131,7 @@ def first_difference(
 
 
 def _happenings(entries: Iterable[ev.Entry]) -> Iterator[ev.Entry]:
-    for entry in entries:
+    for entry in with_shown_results(entries):
         if isinstance(entry.event, ev.Sent):
             # `after` is only a label: a node holds back all its messages until the sync.
             yield structs.replace(entry, event=structs.replace(entry.event, after=0))

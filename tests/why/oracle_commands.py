@@ -18,17 +18,21 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.values import ProposalNumber, commands_of
 from tests.why.oracle_instances import SentenceFields, confirms
 from tests.why.oracle_nodes import is_unbroken, leads_since
-from tests.why.trace_prefix import Choice, TracePrefix
+from tests.why.trace_prefix import Choice, TracePrefix, result_for_program
 
 E = TypeVar("E", ev.Submitted, ev.Retried, ev.Answered)
 
 # --- a command -------------------------------------------------------------------------------
 
 
+def _result(moment, command, stored):
+    return result_for_program(moment.entries, command.client, command.sequence, stored) or "nothing"
+
+
 @confirms("answered")
 def _answered(moment: TracePrefix, given: SentenceFields) -> bool:
     return any(
-        (event.instance, event.result or "nothing", event.seconds)
+        (event.instance, _result(moment, event, event.result), event.seconds)
         == (given["instance"], given["result"], given["seconds"])
         for _, event in command_events(moment, given, ev.Answered)
         if event.outcome == "chosen"
@@ -129,7 +133,7 @@ def _asked_again(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("applied")
 def _applied(moment: TracePrefix, given: SentenceFields) -> bool:
     done = [
-        (entry.node, event.instance, event.result or "nothing")
+        (entry.node, event.instance, _result(moment, event.command, event.result))
         for entry, event in applied(moment, given)
         if event.duplicate_of is None and not event.expired
     ]

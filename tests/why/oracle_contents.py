@@ -9,6 +9,7 @@ from collections.abc import Collection, Sequence
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import Batch, NoOp
+from tests.why.trace_prefix import result_for_program
 
 NODE = r"\b[ACL]\d+\b"
 NODES = rf"{NODE}(?:(?:, | and ){NODE})*"
@@ -20,6 +21,7 @@ class Run:
 
     def __init__(self, entries: Sequence[ev.Entry], *, is_textbook: bool = False) -> None:
         self.is_textbook = is_textbook
+        self.entries = entries
         self.at = {entry.seq: entry for entry in entries}
         self.sent = {e.event.message: e for e in entries if isinstance(e.event, ev.Sent)}
         self.about = defaultdict(list)
@@ -133,7 +135,8 @@ def says_contents(run: Run, text: str, group: Sequence[ev.Entry]) -> bool:
             reply = getattr(body, "replies", [body])[0]
             if reply.outcome != "chosen":
                 return "unknown" in text
-            return " ".join(reply.result.split())[:30] in text and f"#{reply.instance} " in text
+            result = result_for_program(run.entries, reply.client, reply.sequence, reply.result)
+            return " ".join(result.split())[:30] in text and f"#{reply.instance} " in text
         case msg.CatchUpReply(first, entries) if entries:
             instances = set(range(first, first + len(entries)))
             return names_values(text, [v for _, v in entries]) and instances_in(text) == instances

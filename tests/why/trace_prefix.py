@@ -5,6 +5,7 @@ This module is independent of `paxos_engine.why` and of the views that it uses.
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Sequence
 from functools import cache
@@ -12,12 +13,24 @@ from typing import Any, NamedTuple, TypeVar
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
-from paxos_engine.roles.values import ProposalNumber, Value
+from paxos_engine.roles.values import Command, ProposalNumber, Value
 
 E = TypeVar("E", bound=ev.Event)
 
 DOWN = (ev.Failed, ev.Paused, ev.Crashed)
 UP = (ev.Recovered, ev.Resumed, ev.Restarted)
+
+
+def result_for_program(entries, client, sequence, stored):
+    """Return the result that a program got, where the trace has the store's "ok"."""
+    if stored != "ok" or getattr(entries[0].event, "has_own_machine", None) is not False:
+        return stored
+    for entry in entries:
+        command = getattr(entry.event, "command", None)
+        if type(command) is Command and (command.client, command.sequence) == (client, sequence):
+            is_command = re.match("(set|get|del|incr|cas):? ", str(command.value))
+            return stored if is_command else "ordered"
+    return stored
 
 
 class Choice(NamedTuple):

@@ -37,6 +37,7 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.new_disks.disks import describe_table
 from paxos_engine.trace.holes import merged
 from paxos_engine.trace.value_text import format_values, text_of, words
+from paxos_engine.trace.view.shown_results import ShownResults
 
 MAX_SEARCH_CHARS: Final = 300
 """Length of the prefix of a value that filters search, in characters or bytes."""
@@ -177,6 +178,7 @@ class MessageLog:
     def __init__(self, most: int = 5_000) -> None:
         self.lines: deque[LogLine] = deque()
         self.version = 0
+        self.results = ShownResults()
         self._max_lines = most
         self._by_id: dict[str, LogLine] = {}
         # By node. A load evicts the lines of a node that is cut off, but not these.
@@ -187,17 +189,18 @@ class MessageLog:
         """Append a sent message, evicting the oldest line if the log is full."""
         if isinstance(event.body, Heartbeat | HeartbeatReply):
             return
-        line = LogLine(seq, t, event.message, node, event.to, event.body)
+        body = self.results.reword(event.body)
+        line = LogLine(seq, t, event.message, node, event.to, body)
         self.lines.append(line)
         self._by_id[event.message] = line
         if len(self.lines) > self._max_lines:
             self._by_id.pop(self.lines.popleft().message, None)
         self.version += 1
         latest = self._latest[node]
-        channel = (True, event.to, Accept if type(event.body) is Accepts else type(event.body))
+        channel = (True, event.to, Accept if type(body) is Accepts else type(body))
         before = latest.get(channel)
         previous = None if before is None else before.body
-        latest[channel] = Exchange(seq, t, seq, event.to, event.body, previous)
+        latest[channel] = Exchange(seq, t, seq, event.to, body, previous)
 
     def delivered(self, seq: int, t: float, event: Delivered) -> Message | None:
         """Record that a message has arrived, and return it; None if it is not in the log."""
@@ -255,6 +258,7 @@ class MessageLog:
         """Return an independent copy."""
         clone = MessageLog(self._max_lines)
         clone.version = self.version
+        clone.results.copy_from(self.results)
         clone.lines = self.lines.copy()
         clone._by_id = self._by_id.copy()
         for node, latest in self._latest.items():

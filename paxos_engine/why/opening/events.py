@@ -42,7 +42,7 @@ def open_with_merged_row(evidence: Evidence, row: Row, entry: ev.Entry) -> Reaso
 
 
 def _statement(evidence: Evidence, entry: ev.Entry) -> Reason:
-    event = entry.event
+    event = evidence.view.messages.results.reword(entry.event)
     kind = "event"
     fields = {name: getattr(event, name, None) for name in ("instance", "number", "value")}
     match event:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from rich.cells import cell_len
 from textual import events
 
+from paxos_engine.trace.view.shown_results import ShownResults
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
@@ -48,7 +49,7 @@ class ChoicePane(Drawn):
         self._source = (timeline, spec, columns)
         choices = timeline.choices
         height = max(1, self.size.height - 1)
-        lines = list(_lines(choices, columns))
+        lines = list(_lines(choices, columns, timeline.view.messages.results))
         if all(choice.kind == "wait" for choice in choices.rows):
             advice = IDLE_ADVICE if spec.has_clients else "Backspace undoes a move."
             if spec.has_clients and not spec.suggests_moves:
@@ -107,7 +108,7 @@ class ChoicePane(Drawn):
         self.post_message(Do("lab.scroll", 1))
 
 
-def _lines(choices: ChoiceList, columns: Columns) -> Iterator[_Line]:
+def _lines(choices: ChoiceList, columns: Columns, results: ShownResults) -> Iterator[_Line]:
     for row, choice in enumerate(choices.rows):
         selected = choices.column if row == choices.row else None
         is_open = choice.key in choices.expanded
@@ -120,9 +121,8 @@ def _lines(choices: ChoiceList, columns: Columns) -> Iterator[_Line]:
             is_alike = all(
                 message.envelope.message == envelope.message for message in choice.messages
             )
-            parts += _label(
-                choice.text if is_alike else envelope.message.describe(), tag, parts, columns
-            )
+            text = choice.text if is_alike else results.reword(envelope.message).describe()
+            parts += _label(text, tag, parts, columns)
             yield _Line(row, parts, [(0, columns.width, at)], at == selected)
 
 
