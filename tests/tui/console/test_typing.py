@@ -101,7 +101,7 @@ async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was
             ("W", "fast", "'fast' is not a rate from 0.1 to 5000 per second."),
             ("W", "nan", "'nan' is not a rate from 0.1 to 5000 per second."),
             ("s", "x" * 70_000, "the value has 70,000 bytes, but the limit is 60,000"),
-            ("s", 'set "my key" 5', "KEY cannot contain spaces"),
+            ("s", r'SET k "a \"q\" b"', "a backslash escapes no quote"),
         ):
             await console.press(key)
             await console.type(wrong)
@@ -166,11 +166,14 @@ async def test_a_line_end_is_no_part_of_a_value_and_pasted_lines_are_commands_ea
         await console.wait_for_question("line 3: KEY is missing: write get KEY")
         await console.close()
         console.press_at_once("sset n 3 # three\r")
-        await console.wait_for_status("The comment is stored too.")
+        await console.wait_for_question("a comment would be stored too: remove it, or put")
+        await console.close()
+        console.press_at_once('sset "my key" ""\r')
+        await console.wait_for_status('set: "my key" "" (6,0) -> ok')
         console.press_at_once("s")
         console.app.post_message(events.Paste("get a\nset a 1 # one\nset b 2 # two"))
         console.press_at_once("\r")
-        await console.wait_for_question("Comments would be stored too: line 2 and 1 more.")
+        await console.wait_for_question("line 2: a comment would be stored too")
 
 
 @pytest.mark.slow
