@@ -235,3 +235,17 @@ def test_the_warning_needs_silent_acceptors_that_decide_the_quorum(statuses, is_
     by_name = dict(zip(HEADER.acceptors, statuses.split(), strict=True))
     timeline = Mock(latest=view, cluster=Mock(acceptors=list(by_name), status=by_name.get))
     assert AttachedTimeline.reaches_no_quorum.fget(timeline) is is_warned
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+async def test_the_log_says_ordered_and_q_says_that_a_command_may_still_take_effect(tmp_path):
+    with lasting_contact(), LocalCluster(tmp_path, leaders=1, acceptors=1, clients=1) as nodes:
+        async with attach(nodes) as console:
+            await console.submit("sett x 5")
+            await console.until(lambda: re.search(r"reply #\d+ ordered", console.screen()))
+            await console.press("1")
+            await console.wait_for_node("A1", "failed")
+            await console.submit("set x 5")
+            await console.tap("q")
+            await console.wait_for_question("no answer yet, and may or may not take effect.")

@@ -94,7 +94,7 @@ async def test_an_answer_of_the_live_cluster_is_not_shown_in_the_lab() -> None:
             console.cluster.fail(node)
         await console.submit("set x 1")
         await console.keys("O")
-        ((_, answer),) = console.app.submit._pending
+        (answer,) = console.app.submit._pending.values()
         for node in majority:
             console.cluster.recover(node)
         await console.until(answer.done)

@@ -2,6 +2,7 @@
 
 from textual import events
 
+from paxos_engine import ClusterConfig
 from tests.tui.driving import open_console
 
 
@@ -49,3 +50,11 @@ async def test_the_steady_load_does_not_count(caplog):
         await console.until(lambda: console.app.cluster.unanswered)
         await quit_with_q(console)
     assert logged(caplog) == []
+
+
+async def test_with_a_data_directory_an_unanswered_command_may_still_take_effect(tmp_path):
+    async with open_console((80, 24), ClusterConfig(data_dir=tmp_path / "data")) as console:
+        console.app.cluster.faults.partition([{"C1"}])
+        await console.submit("set a 1")
+        await console.tap("q")
+        await console.wait_for_question("no answer yet, and may or may not take effect.")
