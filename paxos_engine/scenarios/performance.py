@@ -13,6 +13,7 @@ from paxos_engine.scenarios.model import (
     Expectations,
     Scenario,
 )
+from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.wrong_rules import rule_sets
 
 
@@ -67,6 +68,16 @@ class Performance:
     def rules(self) -> RuleSet:
         """The rules that `wrong_rule` names."""
         return rule_sets(self.scenario.code)[self.wrong_rule]
+
+    @property
+    def answer_scope(self) -> str:
+        """The rules that the scenario's answer is about, as a phrase; empty if this run had them.
+
+        Rules that its start or its steps choose, as in a saved branch, are part of its question.
+        """
+        if self.scenario.plays_variant and shipped_scenario(self.scenario.file) is not None:
+            return "under the built-in rules"
+        return "under the right rules" if self.wrong else ""
 
     @property
     def recording(self) -> tuple[Entry, ...]:

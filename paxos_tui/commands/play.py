@@ -136,5 +136,4 @@ def _under_variant(scenario: Scenario, variant: RuleSet) -> Scenario:
     if shipped_scenario(scenario.file) is not None:
         note = "The story was written for the built-in rules, and may not fit"
         variant = variant._replace(description=f"{variant.description}. {note}")
-        scenario = replace(scenario, answer=f"Under the built-in rules: {scenario.answer}")
     return scenario.under_variant(variant)

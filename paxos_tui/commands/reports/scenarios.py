@@ -168,7 +168,8 @@ def report_lines(performance: Performance, progress: Progress | None = None) -> 
         yield from performance.explanation
         yield ""
     if performance.good:
-        yield from _labelled("answer", scenario.answer)
+        scope = performance.answer_scope.capitalize()
+        yield from _labelled("answer", f"{scope}: {scenario.answer}" if scope else scenario.answer)
 
 
 def _variant_lines(performance: Performance, progress: Progress | None) -> Iterator[str]:

@@ -68,7 +68,8 @@ def _describe_scenario(narrated: NarratedScenario) -> Iterator[Paragraph]:
     yield scenario.title, []
     yield "question", [(" ".join(scenario.question.split()), "strong")]
     yield "rules", [(narrated.about_rules, "plain")]
-    yield "answer", [(" ".join(scenario.answer.split()), "plain")]
+    answer_heading = f"answer {performance.answer_scope}".rstrip()
+    yield answer_heading, [(" ".join(scenario.answer.split()), "plain")]
     yield "outcome", [(narrated.outcome, "up" if performance.good else "fault")]
     if performance.explanation:
         yield "explanation", [(line, "plain") for line in performance.explanation]

@@ -67,7 +67,7 @@ class NarrationPane(DrawnLines):
         outcome = ""
         if is_over:
             height = self.screen.size.height
-            answer = f"The answer: {narrated.scenario.answer}"
+            answer = narrated.answer
             # A line about the last event cannot be read at any earlier moment.
             is_new = narrated.narration.at(timeline.seq - 1) < at
             fits = len(wrap_prose(f"{text} {answer}", width, MAX_LINES)) <= MAX_LINES - 2

@@ -82,7 +82,8 @@ async def test_each_click_shows_a_whole_line_and_what_it_speaks_of(name, wrong, 
             assert len(console.ladder()) >= 5
             assert "── later" not in shown
         await console.press("pagedown")
-        assert f"The answer: {timeline.narrated.scenario.answer}" in narration(console)
+        heading = "The answer under the right rules" if wrong else "The answer"
+        assert f"{heading}: {timeline.narrated.scenario.answer}" in narration(console)
 
 
 @pytest.mark.slow
