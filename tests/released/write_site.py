@@ -64,6 +64,7 @@ async def _solve_first_lesson(page: Page) -> None:
     for key in SOLUTIONS[SOLVED_LESSON][0].split():
         await page.press(key if len(key) == 1 else f"Arrow{key.title()}")
     await see(page, "Solved!")
+    await asyncio.sleep(2)  # until the page knows that leaving loses nothing
 
 
 async def _link_to_branch(page: Page) -> str:
@@ -72,7 +73,12 @@ async def _link_to_branch(page: Page) -> str:
         await page.press(key)
     await see(page, f"move {len(LINK_KEYS)}")
     await asyncio.sleep(2)  # the address follows the screen
-    return await page.evaluate("location.hash")
+    link = await page.evaluate("location.hash")
+    for _ in LINK_KEYS:
+        await page.press("Backspace")  # or the page would ask about the moves
+    await see(page, "move 0")
+    await asyncio.sleep(2)
+    return link
 
 
 async def earlier_versions(page: Page) -> list[str]:

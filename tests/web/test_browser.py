@@ -202,6 +202,8 @@ async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private)
             assert sizes_sent(tab)[-1] == zoomed[-1]
 
             await tab.press("q")
+            await tab.expect("1 unsaved move")
+            await tab.press("q")
             await tab.expect_page("You have left")
             await tab.press("Enter")
             await tab.expect("page 1 of")

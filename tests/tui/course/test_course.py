@@ -217,7 +217,7 @@ async def test_a_lesson_selects_its_node_and_a_restart_forgets_the_proposal() ->
         assert "L2 wants Y" in console.screen()
         await console.keys("n")
         assert console.app.main.selected_node == "A1"
-        await console.keys("J")
+        await console.keys("J enter")
         assert console.app.main.selected_node == "L1"
 
 

@@ -1,4 +1,4 @@
-"""`S` names the files that a branch needs, and no key discards many moves without a question."""
+"""`S` names the files that a branch needs, and no key discards a move without a question."""
 
 from __future__ import annotations
 
@@ -109,9 +109,9 @@ async def asks(console, key):
 
 @pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("confirmation", ["q", "enter"])
-async def test_q_asks_before_it_discards_ten_moves(confirmation):
-    async with open_lab(lab_with(10)) as console:
-        assert "10 unsaved moves. Quit anyway?" in await asks(console, "q")
+async def test_q_asks_before_it_discards_one_move(confirmation):
+    async with open_lab(lab_with(1)) as console:
+        assert "Branch A of the lab has 1 unsaved move. Quit anyway?" in await asks(console, "q")
         await console.close()
         assert await asks(console, "q")
         await console.tap(confirmation)
@@ -119,8 +119,8 @@ async def test_q_asks_before_it_discards_ten_moves(confirmation):
     assert not list(Path().iterdir())
 
 
-@pytest.mark.parametrize(("count", "key"), [(9, "q"), (10, "ctrl+c")])
-async def test_a_shorter_branch_and_ctrl_c_quit_at_once(count, key):
+@pytest.mark.parametrize(("count", "key"), [(0, "q"), (10, "ctrl+c")])
+async def test_a_lab_without_moves_and_ctrl_c_quit_at_once(count, key):
     async with open_lab(lab_with(count)) as console:
         assert not await asks(console, key)
         assert console.app.return_code == 0
@@ -131,28 +131,79 @@ async def test_only_the_moves_after_a_save_count_and_those_of_every_branch():
         warning = console.app.viewer.loss_warning
         await console.keys("S enter")
         await console.wait_for_text("Saved")
-        await work(console, 9)
         assert not warning()
-        await work(console, 1)
+        await work(console, 2)
         console.lab.rewind(0)
         console.lab.do("fail A2")
         console.timeline.sync()
         assert console.timeline.branch == "B"
-        assert warning() == "Branch A of the lab has 10 unsaved moves."
+        assert warning() == "Branch A of the lab has 2 unsaved moves."
 
 
 async def test_moves_that_are_undone_do_not_count():
-    async with open_lab(lab_with(10)) as console:
+    async with open_lab(lab_with(1)) as console:
         await console.keys("backspace")
         assert not await asks(console, "q")
 
 
-@pytest.mark.slow
-async def test_a_lesson_never_asks():
-    async with open_lab(at_task("gap").timeline) as console:
-        await work(console, 12)
+async def test_q_waits_for_a_long_move_and_asks_about_it(virtual_time):
+    async with open_lab() as console:
+        virtual_time.call_seconds = 5
+        await console.press("space")
+        virtual_time.call_seconds = 0
+        assert console.timeline.is_busy
+        await console.press("q")
+        await console.until(lambda: isinstance(console.app.screen, ConfirmScreen))
+        assert "1 unsaved move. Quit anyway?" in console.question_text()
+
+
+@pytest.mark.quick_one_in(3)
+@pytest.mark.parametrize(
+    ("before", "key", "question"),
+    [("", "J", "Start lesson 3"), ("", "q", "Quit"), ("U up", "enter", "Start lesson 1")],
+)
+async def test_an_unsolved_lesson_asks_from_the_first_move(before, key, question):
+    session = at_task("majority")
+    async with open_lab(session.timeline) as console:
+        await console.keys(f"l {before}")
+        warning = "Your attempt at lesson 2 has 1 unsaved move."
+        assert f"{warning} {question} anyway?" in await asks(console, key)
+        await console.close()
+        assert console.timeline is session.timeline
+
+
+async def test_a_lesson_is_skipped_after_the_question_and_then_forgotten():
+    async with open_lab(at_task("majority").timeline) as console:
+        await console.keys("l J enter")
+        assert console.timeline.title == "lesson 3"
+        assert console.last_message().startswith("You have skipped lesson 2")
         assert not await asks(console, "q")
-        assert console.app.return_code == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("key", ["q", "J"])
+@pytest.mark.parametrize("keys", ["", "l > > l >", "l > > l > > enter", "V"])
+async def test_a_lesson_without_moves_of_an_open_attempt_does_not_ask(keys, key):
+    async with open_lab(at_task("majority").timeline) as console:
+        await console.keys(keys)
+        await console.until(lambda: console.timeline.moves or not keys)
+        assert not await asks(console, key)
+
+
+@pytest.mark.slow
+async def test_a_lesson_that_was_left_is_kept_by_o_and_not_ended_without_a_question():
+    async with open_lab(timeline_of(NarratedScenario(played("S04")))) as console:
+        await console.keys("U enter")
+        session = console.timeline.session
+        while not session.can_move:
+            await console.keys("1" if session.choices else "enter")
+        await console.keys(". escape")
+        assert not await asks(console, "O")
+        assert "lesson 1 has 1 unsaved move" in await asks(console, "q")
+        await console.close()
+        assert not await asks(console, "U")
+        assert not await asks(console, "enter")
+        assert console.timeline is session.timeline
 
 
 @pytest.mark.quick_one_in(2)
@@ -162,11 +213,11 @@ async def test_a_lab_that_was_left_is_neither_replaced_nor_ended_without_a_quest
         await console.press("end")
         await console.go_up_to("promise 2 of 3")
         await console.keys("O")
-        await work(console, 10)
+        await work(console, 1)
         first = console.timeline
         await console.keys("escape")
         for discarding in ("q", key):
-            assert "10 unsaved moves" in await asks(console, discarding)
+            assert "1 unsaved move" in await asks(console, discarding)
             await console.close()
         await console.keys("backspace")
         assert console.timeline is first
@@ -194,8 +245,8 @@ async def test_escape_asks_before_it_ends_what_if_within_a_lab():
     async with open_lab() as console:
         outer = console.timeline
         await console.keys("I")
-        await work(console, 10)
-        assert "10 unsaved moves. Leave it for good?" in await asks(console, "escape")
+        await work(console, 1)
+        assert "1 unsaved move. Leave it for good?" in await asks(console, "escape")
         await console.keys("enter")
         assert console.timeline is outer
         assert not await asks(console, "q")
@@ -232,7 +283,7 @@ async def test_q_asks_in_a_dialog_and_escape_returns_to_that(open_dialog, virtua
 
 
 @pytest.mark.quick_one_in(3)
-@pytest.mark.parametrize(("count", "key"), [(10, "ctrl+q"), (10, "ctrl+c"), (9, "q")])
+@pytest.mark.parametrize(("count", "key"), [(10, "ctrl+q"), (10, "ctrl+c"), (0, "q")])
 async def test_what_quits_at_once_does_so_during_a_search_too(count, key, virtual_time):
     async with open_lab(lab_with(count)) as console:
         await start_search(console, virtual_time)
