@@ -100,6 +100,39 @@ def fork_and_patch():
     fork(in_child=patch)
 
 
+def watch():
+    """Wait for changes on several threads at once, fork, and leave a watch open at the exit."""
+    import threading
+
+    from paxos_engine import Cluster, ClusterConfig, Store
+
+    for client in (connect(), Cluster(ClusterConfig(leaders=1, acceptors=1)).start()):
+        store = Store(client, TIMEOUT)
+        key = f"watched{os.getpid()}"
+        seen = []
+        watches = [store.watch(key) for _ in range(3)]
+        threads = [threading.Thread(target=read_one, args=(it, seen)) for it in watches]
+        for thread in threads:
+            thread.start()
+        store.set(key, "1")
+        for thread in threads:
+            thread.join()
+        assert seen == ["1"] * 3
+        if not (child := os.fork()):
+            time.sleep(0.01)  # under gevent, the copies of the greenlets get a turn
+            is_refused = "a watch does not survive a fork" in error_of(watches[0].get)
+            watches[0].close()
+            os._exit(0 if is_refused else 1)
+        assert os.waitpid(child, 0)[1] == 0
+        store.set(key, "2")
+        assert watches[0].get(TIMEOUT).new == "2"
+        threading.Thread(target=list, args=[watches[0]], daemon=True).start()
+
+
+def read_one(changes, seen):
+    seen.append(changes.get(TIMEOUT).new)
+
+
 def exit_early():
     """Exit while a callback keeps the connection from sending."""
     import threading

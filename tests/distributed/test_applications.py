@@ -50,6 +50,12 @@ def test_a_connection_works_under_gevent(cluster, steps):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("steps", ["watch", pytest.param("patch watch", marks=needs_gevent)])
+def test_a_watch_stays_with_the_parent_of_a_fork_and_lets_it_exit(cluster, steps):
+    assert run(cluster, steps) == (0, "")
+
+
+@pytest.mark.slow
 @needs_gevent
 def test_a_connection_from_before_the_patching_keeps_working(cluster):
     code, errors = run(cluster, "patch_after_connecting")

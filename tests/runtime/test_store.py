@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown, Store
+from paxos_engine import Cluster, ClusterConfig, NotSent, OutcomeUnknown, Store
 from paxos_engine.roles.history.machine import KeyValueStore
 from tests.runtime.driving import WAIT_TIMEOUT, new_cluster
 
@@ -59,6 +59,10 @@ def test_the_longest_texts_come_back_whole(cluster: Cluster) -> None:
     assert store.keys() == ["\n" * 59_900, "k"]
 
 
+def test_59_900_bytes_fit_the_call_with_the_longest_form(cluster: Cluster) -> None:
+    assert Store(cluster).cas(" " * 19_900, "é" * 10_000, "\n" * 20_000) is False
+
+
 def test_a_key_that_fits_no_page_is_not_left_out_in_silence(cluster: Cluster) -> None:
     cluster.submit(f"set {'k' * 59_994} v").result()
     with pytest.raises(ValueError, match="too long to be listed"):
@@ -77,6 +81,7 @@ def test_a_key_that_fits_no_page_is_not_left_out_in_silence(cluster: Cluster) ->
         ("cas", ("k", 0, "1"), TypeError),
         ("cas", ("k", "0", None), TypeError),
         ("keys", (None,), TypeError),
+        ("watch", (b"k",), TypeError),
         ("set", ("k", "é" * 30_000), ValueError),
         ("set", ("k" * 59_901, "v"), ValueError),
     ],
@@ -101,6 +106,19 @@ def test_a_call_without_an_answer_says_that_its_outcome_is_unknown(cluster: Clus
     with pytest.raises(OutcomeUnknown, match="within 2 s, and the command may still") as caught:
         Store(cluster, timeout=2).set("k", "v")
     assert isinstance(caught.value, TimeoutError)
+    assert not isinstance(caught.value, NotSent)
+
+
+def test_a_call_that_times_out_in_the_queue_is_not_sent(cluster: Cluster, monkeypatch) -> None:
+    store = Store(cluster, timeout=2)
+    submissions = cluster._parts.submissions
+    with monkeypatch.context() as patch:
+        patch.setattr(submissions, "_wake", lambda: None)  # as while commands are held back
+        with pytest.raises(NotSent, match="within 2 s, and the command was not sent") as caught:
+            store.incr("n")
+    assert isinstance(caught.value, TimeoutError)
+    submissions._wake()
+    assert store.incr("n") == 1
 
 
 @pytest.mark.real_time
