@@ -47,7 +47,7 @@ BENCHMARKS: Final[dict[str, Benchmark]] = {
     "latency": Benchmark("a single command, against PySyncObj and etcd", latency.measure),
     "throughput": Benchmark("many commands outstanding, against PySyncObj", throughput.measure),
     "burst": Benchmark("100,000 commands at once, against a closed loop", burst.measure),
-    "store": Benchmark("a call of Store against submit, and listing keys", store.measure),
+    "store": Benchmark("Store against submit, listing keys, and a watch", store.measure),
     "threads": Benchmark("CPU time by thread, and process settings", threads.measure),
     "profile": Benchmark("CPU, memory and imports, by part of the program", cpu_profile.measure),
     "takeover": Benchmark("from the primary's failure to the next answer", takeover.measure),
