@@ -188,7 +188,8 @@ def test_commands_that_a_takeover_makes_early_are_proposed_again() -> None:
     assert len(stage.answers()) == 4
 
 
-def test_an_early_command_does_not_make_a_steady_stream_of_later_ones_early() -> None:
+@pytest.mark.parametrize("delay", [0, 30])
+def test_an_early_command_does_not_make_a_steady_stream_of_later_ones_early(delay: int) -> None:
     stage = ordered_stage()
     primary = stage.leader("L2")
     for _ in range(3):
@@ -197,7 +198,10 @@ def test_an_early_command_does_not_make_a_steady_stream_of_later_ones_early() ->
     for sequence in (1, 2, 3):
         primary._request_handler.handle_as_primary("C1", command(sequence), 0, primary._effects())
     primary._proposals._queue.reverse()  # as after a rival has taken their instances
-    for _ in range(60):
+    first, _ = primary._proposals._queue.pop()
+    for step in range(60):
+        if step == delay:
+            primary._proposals.enqueue(first)
         stage.submit("x")
         stage.deliver()
     stage.settle()  # no time passes, so the client repeats nothing
