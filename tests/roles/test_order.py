@@ -197,11 +197,13 @@ def test_an_early_command_does_not_make_a_steady_stream_of_later_ones_early(dela
     stage.drop("request")
     for sequence in (1, 2, 3):
         primary._request_handler.handle_as_primary("C1", command(sequence), 0, primary._effects())
-    primary._proposals._queue.reverse()  # as after a rival has taken their instances
-    first, _ = primary._proposals._queue.pop()
+    proposals = primary._proposals
+    proposals._queue.reverse()  # as after a rival has taken their instances
+    first, size = proposals._queue.pop()
+    proposals._queued_bytes -= size
     for step in range(60):
         if step == delay:
-            primary._proposals.enqueue(first)
+            proposals.enqueue(first)
         stage.submit("x")
         stage.deliver()
     stage.settle()  # no time passes, so the client repeats nothing
