@@ -102,6 +102,16 @@ def test_a_busy_reader_loses_nothing_to_a_compaction_before_the_watch_had_a_turn
     assert [change.new for change in watch] == [str(n) for n in range(1, 21)]
 
 
+def test_a_stalled_watch_goes_on_after_a_second_compaction() -> None:
+    with new_cluster(COMPACTING) as cluster:
+        watch = Store(cluster).watch()
+        with watch._commands._changed:
+            for _ in range(2):
+                cluster.submit("incr n")
+                compact_all(cluster)
+    assert [(change.new, change.is_merged) for change in watch] == [("1", False), ("2", True)]
+
+
 def test_a_compacted_tail_keeps_only_the_rows_whose_skips_it_knows() -> None:
     log = ReplicatedLog()
     log.learn(1, ProposalNumber(1, 1), NOOP)
