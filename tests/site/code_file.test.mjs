@@ -22,7 +22,7 @@ test("a Python file comes before a notebook, and a recording is neither", () => 
 
 test("a notebook of any size is told to be a .py file", async () => {
   for (const name of ["mine.ipynb", "Mine.IPYNB", "mine.ipynb.json", "mine.ipynb.txt"]) {
-    const problem = `${name} is a notebook. The grader needs a .py file.`;
+    const problem = `${name} is a notebook. Grading needs a .py file.`;
     assert.deepEqual(await read("{}".repeat(100), name), { problem });
   }
 });

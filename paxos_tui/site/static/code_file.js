@@ -9,12 +9,8 @@ const COMMENT_OR_STRING = /#.*|("""|''')[^]*?\1|(["'])(?:\\.|[^\\\n])*?\2/g;
  * @param {File[]} files
  */
 export function findCode(files) {
-  return files.find(({ name }) => PYTHON.test(name)) ?? files.find(isNotebook);
-}
-
-/** @param {File} file */
-function isNotebook({ name }) {
-  return NOTEBOOK.test(name);
+  const python = files.find(({ name }) => PYTHON.test(name));
+  return python ?? files.find(({ name }) => NOTEBOOK.test(name));
 }
 
 /**
@@ -25,7 +21,7 @@ function isNotebook({ name }) {
  */
 export async function readCode(file, maxBytes) {
   const { name } = file;
-  if (isNotebook(file)) return { problem: `${name} is a notebook. The grader needs a .py file.` };
+  if (NOTEBOOK.test(name)) return { problem: `${name} is a notebook. Grading needs a .py file.` };
   if (file.size > maxBytes) return { problem: `${name} is too large to be graded.` };
   const bytes = new Uint8Array(await file.arrayBuffer());
   const encoding = { 255: "utf-16le", 254: "utf-16be" }[bytes[0]] ?? "utf-8";

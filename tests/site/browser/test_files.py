@@ -11,17 +11,24 @@ from tests.site.browser.pages import IN_BROWSER, choose, opened, see_hint, visit
 
 pytestmark = IN_BROWSER
 
+IS_REFUSAL_VISIBLE = """(({ x, y }) => document.elementFromPoint(x + 2, y + 2).id === "refusal")(
+  document.querySelector("#refusal").getBoundingClientRect())"""
+
 
 async def test_the_editor_takes_only_code_that_it_can_read_whole(site, tmp_path):
     text = "# Zoë: unlike a Leader, this has no on_request\n"
     (notebook := tmp_path / "mine.ipynb").write_text('{"cells": []}')
     (code := tmp_path / "mine.py").write_text(text, encoding="cp1252")
-    async with visit(tmp_path, f"{site}#grade=log") as page:
-        await opened(page, "#grade=log")
+    async with visit(tmp_path, site) as page:
+        await see(page, "Starting Python|Everything has loaded")
         await choose(page, notebook)
-        await see_hint(page, "mine.ipynb is a notebook. The grader needs a .py file.")
+        await see_hint(page, "mine.ipynb is a notebook. Grading needs a .py file.", "#refusal")
+        assert await page.evaluate(IS_REFUSAL_VISIBLE)
+        await page.evaluate("location.hash = 'grade=log'")
+        await opened(page, "#grade=log")
+        assert not await page.evaluate(IS_REFUSAL_VISIBLE)
         await choose(page, code)
-        await see_hint(page, "mine.py is not UTF-8")
+        await see_hint(page, "mine.py is not UTF-8", "#refusal")
         await see(page, "My Paxos, for a log")
         code.write_text(text, encoding="utf-8")
         await choose(page, code)
