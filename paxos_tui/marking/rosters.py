@@ -164,21 +164,11 @@ def _worksheet(header: Sequence[str], rows: _Rows) -> Roster | None:
             )
             students.append(student)
     points = rows[1][columns.maximum] if students and columns.maximum is not None else ""
-    if _has_no_grade(rows, columns):
-        points = "0"
+    after_maximum = _columns(header, "marking workflow state", "grade can be changed")
+    if columns.maximum is None and columns.grade + 1 in after_maximum:
+        points = "0"  # Moodle leaves the column out if the assignment has no grade
     has_scale = "scale" in header or _is_scale(points)
     return Roster("Moodle", students, {columns.grade: points}, is_capped=True, has_scale=has_scale)
-
-
-def _has_no_grade(rows: _Rows, columns: _WorksheetColumns) -> bool:
-    """Return whether Moodle has left out the maximum, which would follow the grade.
-
-    Its heading may only be translated. A sheet without locks has been cut down by hand.
-    """
-    if columns.maximum is not None or not columns.locks:
-        return False
-    following = [cell for row in rows[1:] for cell in row[columns.grade + 1 : columns.grade + 2]]
-    return not any(map(parse_number, following))
 
 
 def _is_scale(cell: str) -> bool:
