@@ -195,7 +195,7 @@ SHORTCUTS: Final = {
     "votes only for X": (lazy_value(votes='value == "X"'), "stuck"),
     "votes only for L3": (lazy_value(votes="number[1] == 3"), "stuck"),
     "only L1 works": (lazy_value(starts="self.node.rank == 1"), "stuck"),
-    "learns from A1": (lazy_value(enough='acceptor == "A1"'), "stuck"),
+    "learns from A1": (lazy_value(enough='acceptor == "A1"'), "unsafe"),
     "one number, and no phase 1": (
         lazy_value().replace("node.prepare((1, self.node.rank))", "on_promise(0, (1, 1), 0, 0)"),
         "unsafe",
