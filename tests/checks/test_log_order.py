@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import re
 
 import pytest
 
@@ -93,6 +94,15 @@ def recorded_reads(path, machine=KeyValueStore):
         cluster.submit("set x new")
         assert cluster.submit("get x").result().result == "new"
     return path
+
+
+def test_check_does_not_call_a_stale_read_safe_that_all_leaders_have_applied(tmp_path):
+    path = recorded_reads(tmp_path / "run.jsonl")
+    assert judge_trace(path).verdict == "safe"
+    path.write_text(re.sub(r'"result": ?"new"', '"result":"old"', path.read_text()))
+    judgement = judge_trace(path)
+    assert judgement.verdict == "not checked"
+    assert "no initial contents explain the result for 'x'" in judgement.why_unchecked
 
 
 def test_a_store_that_its_program_has_filled_stays_safe(tmp_path):
