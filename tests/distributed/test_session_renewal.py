@@ -64,3 +64,11 @@ def test_leaders_are_asked_again_only_after_a_pause() -> None:
     for polls, asked in ((0, 1), (0.9, 1), (1, 2)):
         renewal.tick(polls * POLL_SECONDS)
         assert leader.asked == asked
+
+
+def test_a_leader_that_has_never_answered_is_asked_without_a_pause() -> None:
+    leader = Leader(applied=0)
+    leader.receive = lambda: None
+    renewal = SessionRenewal(SimpleNamespace(), [leader])
+    assert [renewal.tick(now) for now in (0.0, 0.1)] == [[], []]
+    assert leader.asked == 2

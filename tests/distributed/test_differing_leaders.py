@@ -1,0 +1,155 @@
+"""On real processes, commands are refused while the leaders differ, and at no other time."""
+
+import json
+import os
+import re
+import shlex
+import signal
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import ClusterFailed, NotSent, connect
+from paxos_engine.distributed.init import predecessor
+from paxos_engine.distributed.spec import Options
+from tests.distributed.commands import mistake, run, run_process
+from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+from tests.distributed.machines import start_machines
+
+pytestmark = pytest.mark.slow
+
+TILL = """
+class Till:
+    total = 0
+    def apply(self, value):
+        self.total += {price} * (value == "sell")
+        return str(self.total)
+    def snapshot(self): return str(self.total).encode()
+    def restore(self, data): self.total = int(data)
+"""
+
+
+def set_price(directory, price):
+    directory.mkdir(exist_ok=True)
+    (directory / "shop.py").write_text(TILL.format(price=price), encoding="utf-8")
+
+
+def answer(cluster, value):
+    with connect(cluster.directory, TIMEOUT) as connection:
+        return connection.submit(value).result(TIMEOUT).result
+
+
+def assert_refused(cluster):
+    with pytest.raises(ClusterFailed, match="L1 and L2 at instance") as refusal:
+        answer(cluster, "sell")
+    assert isinstance(refusal.value, NotSent)
+
+
+@pytest.fixture
+def hosts(tmp_path):
+    """Three of `up`. The primary L2 has sold once for 5, and L1 has counted 700."""
+    set_price(tmp_path / "operator", 5)
+    options = {"machine": "shop:Till", "acceptors": 1, "clients": 1}
+    options["options"] = Options(snapshot_every=1)
+    with ExitStack() as stack:
+        hosts = start_machines(tmp_path, stack, "L1", "L2", "A1 C1", **options)
+        first, second, rest = hosts
+        set_price(first.directory, 700)
+        first.stop()
+        wait_for(lambda: second.status("L2").leading)
+        first.up()
+        wait_for(lambda: run("status", rest.directory, "--strict").exit_code == 0)
+        assert answer(rest, "sell") == "5"
+        wait_for(lambda: rest.status("C1").refusal)
+        yield hosts
+
+
+def test_neither_a_new_client_node_nor_a_takeover_gives_an_answer(hosts):
+    first, second, rest = hosts
+    assert_refused(rest)
+    with connect(rest.directory, TIMEOUT) as connection:
+        rest.control("C1", "kill")
+        wait_for(lambda: not connection._submitter._current.ready)
+        waiting = connection.submit("sell")
+        rest.control("C1", "recover")
+        assert isinstance(waiting.exception(TIMEOUT), ClusterFailed)
+    second.stop()
+    wait_for(lambda: first.status("L1").leading)
+    assert_refused(rest)
+    status = run("status", rest.directory)
+    assert (status.exit_code, "The cluster can choose" in status.stdout) == (1, False)
+    assert "C1 refused commands, because the leaders" in rest.log_file.read_text()
+
+
+def test_the_printed_steps_end_the_refusal(hosts, tmp_path):
+    first, second, rest = hosts
+    assert "looks intact" in mistake("replace", first.directory, "L1")
+    advice = json.loads(run("status", rest.directory, "--json").stdout)["advice"]
+    set_price(first.directory, 5)
+    Path(re.search(r"move (\S+) away", advice)[1]).rename(tmp_path / "away")
+    os.kill(int(re.search(r"kill (\d+)", advice)[1]), signal.SIGTERM)
+    wait_for(lambda: not first.status("L1").is_running)
+    assert_refused(rest)
+    assert run(*shlex.split(re.search(r"paxos-tui (replace [^;]+)", advice)[1])).exit_code == 0
+    wait_for(lambda: run("status", rest.directory, "--strict").exit_code == 0)
+    assert answer(rest, "sell") == "10"
+    second.stop()
+    assert answer(rest, "total") == "10"
+
+
+def test_a_backup_meanwhile_has_the_state_of_the_primary(hosts, tmp_path):
+    first, _, rest = hosts
+    wait_for(lambda: first.status("L1").kept == 0)
+    assert run("backup", rest.directory, tmp_path / "backup").exit_code == 0
+    set_price(new := tmp_path / "new", 5)
+    made = run_process("init", new, "--from", tmp_path / "backup", "--machine", "shop:Till")
+    assert made.returncode == 0, made.stderr
+    with LocalCluster(new) as restored:
+        assert answer(restored, "total") == "5"
+
+
+@contextmanager
+def selling(cluster):
+    """Sell without a pause, and yield the results. Any refusal fails the test."""
+    results = []
+    stopping = threading.Event()
+
+    def sell():
+        with connect(cluster.directory, TIMEOUT) as connection:
+            while not stopping.is_set():
+                results.append(connection.submit("sell").result(TIMEOUT).result)
+
+    with ThreadPoolExecutor(1) as pool:
+        seller = pool.submit(sell)
+        try:
+            yield results
+        finally:
+            stopping.set()
+            seller.result()
+
+
+def test_healthy_leaders_are_never_refused(tmp_path, monkeypatch):
+    monkeypatch.setattr(predecessor, "PROBE_SECONDS", 0.0)
+    set_price(tmp_path / "c", 1)
+    options = Options(snapshot_every=50)
+    cluster = LocalCluster(tmp_path / "c", machine="shop:Till", leaders=3, options=options)
+    with cluster, selling(cluster) as results:
+        assert run("restart", cluster.directory, "all").exit_code == 0
+        cluster.control("L1", "kill")
+        behind = len(results)
+        wait_for(lambda: len(results) > behind + 300)
+        cluster.control("L1", "recover")
+        cluster.wait_until_applied(len(results))
+        cluster.control("L2", "kill")
+        cluster.spec.data_dir("L2").rename(tmp_path / "away")
+        assert run("replace", cluster.directory, "L2").exit_code == 0
+        wait_for(lambda: cluster.status("L2").takes_part)
+        cluster.wait_until_applied(len(results))
+    assert run_process("init", tmp_path / "new", "--from", cluster.directory).returncode == 0
+    with LocalCluster(tmp_path / "new") as successor, selling(successor) as later:
+        wait_for(lambda: len(later) > 300)
+    assert results + later == [str(n + 1) for n in range(len(results + later))]
+    assert "different results" not in cluster.log_file.read_text()
