@@ -131,7 +131,7 @@ def test_a_filling_log_is_announced_and_the_very_disk_brings_all_back(cluster) -
     cluster.control(follower, "recover")
     cluster.control("A1", "kill")
     away = cluster.spec.data_dir("A1").rename("unmounted")
-    cluster.request("A1", Restart())
+    cluster.request("A1", Restart(owner=""))
     wait_for(lambda: cluster.status("A1").status == "broken")
     assert "put back the very disk of A1 (never an older copy" in status(cluster, 0.5)["advice"]
     away.rename(cluster.spec.data_dir("A1"))
@@ -158,7 +158,7 @@ def test_two_restarts_at_once_never_stop_both_leaders(cluster: LocalCluster) -> 
     assert steps == ["stops", "is back"] * 2
     assert cluster.request("L1", GetStatus(Lease("other", 600))).lease_owner == "other"
     with pytest.raises(RpcError, match="another paxos-tui restart"):
-        cluster.request("L1", Restart())
+        cluster.request("L1", Restart(owner=""))
 
 
 @pytest.mark.slow

@@ -42,9 +42,9 @@ REQUESTS = [
     control.GetSettings(),
     control.ReadEvents(),
     control.SetFaults(FaultPlan().to_dict()),
-    control.Restart(),
+    control.Restart(owner=""),
     control.ReplaceDisk(2),
-    control.Restart(force=True),
+    control.Restart(owner="", force=True),
     *map(control.Control, get_args(control.Action)),
 ]
 

@@ -100,7 +100,7 @@ def test_the_supervisor_serves_the_others_and_names_the_disk(tmp_path: Path, cap
         assert problem in caplog.text
         assert problem in mistake("replace", cluster.directory, "A1")
         with pytest.raises(RpcError, match="does not answer"):
-            cluster.request("A1", Restart())
+            cluster.request("A1", Restart(owner=""))
         cluster.stop()
 
 
@@ -133,7 +133,7 @@ def test_up_notices_by_itself_and_the_node_goes_on_afterwards(flags: Path, calls
 def test_up_stops_and_starts_with_a_hanging_disk(flags: Path, part: str) -> None:
     with new_cluster(flags) as cluster:
         (flags / f"reads-{part}").touch()
-        cluster.request("A1", Restart(force=True))
+        cluster.request("A1", Restart(owner="", force=True))
         wait_for(lambda: cluster.status("A1").hanging_disk.endswith(f"{part}/A1"))
         assert cluster.stop() == 0
         cluster.start()
