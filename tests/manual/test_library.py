@@ -111,6 +111,21 @@ def test_a_stalled_holder_of_the_guides_lock_does_not_free_its_successors(monkey
         assert paxos_engine.Store(cluster).get("lock") == "bob"
 
 
+def test_the_guides_lock_is_freed_if_ctrl_c_interrupts_its_taking(monkeypatch) -> None:
+    def take_and_interrupt(key, old, new):
+        monkeypatch.undo()
+        store.cas(key, old, new)
+        raise KeyboardInterrupt
+
+    with new_cluster(ONE_OF_EACH) as cluster:
+        store = paxos_engine.Store(cluster)
+        work = lock_example(store)
+        monkeypatch.setattr(store, "cas", take_and_interrupt)
+        with pytest.raises(KeyboardInterrupt):
+            work("ann")
+        assert store.get("lock") == "free"
+
+
 def test_the_reference_has_every_export_once() -> None:
     listed = " ".join([*GROUPS.values(), *BUILDING_BLOCKS.values()]).split()
     assert sorted(listed) == sorted({*paxos_engine.__all__, *paxos_engine.lab.__all__})
