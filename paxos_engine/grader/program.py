@@ -89,11 +89,16 @@ class Program:
         source = read_source(path)
         self.path = path
         self.source = source.split("\n")
-        self.sources = Sources(path, source)
-        self.fatal: Step | None = None
-        self.step_count = 0
         self._max_seconds = max_seconds
         self._responder = responder
+        self.load()
+
+    def load(self) -> None:
+        """Load the code, at first or again after `fatal`. No earlier state or step remains."""
+        source = "\n".join(self.source)
+        self.sources = Sources(self.path, source)
+        self.fatal: Step | None = None
+        self.step_count = 0
         self._steps: list[dict[Input, Step]] = []  # by state
         self._origins: dict[int, tuple[int, Input]] = {}
         self._blanks: dict[tuple[int, int], int] = {}
@@ -102,12 +107,12 @@ class Program:
         self._failure: GraderError | None = None
         self._lock = threading.Lock()  # the lab moves on one thread, and paints on another
         try:
-            if responder is None:
+            if self._responder is None:
                 self._start_child()
         except OSError as error:
             raise GraderError(f"cannot start a process: {error.strerror or error}") from None
         try:
-            self.is_log, self.has_on_nack = self._ask(source, os.path.abspath(path))
+            self.is_log, self.has_on_nack = self._ask(source, os.path.abspath(self.path))
         except _ChildEnded as ended:
             step = ended.step
             raise self._code_error(

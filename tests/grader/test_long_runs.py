@@ -117,6 +117,18 @@ def test_code_that_is_only_stuck_keeps_its_counterexample(load):
     assert ([search.size for search in result.searched[1:]], result.cut) == ([5], [])
 
 
+@pytest.mark.parametrize("is_log", [False, True])
+def test_stuck_code_keeps_its_report_if_the_long_runs_end_its_process(load, is_log):
+    ends = {TIMEOUT: f"{TIMEOUT}\n        if self.round > 20: __import__('os')._exit(1)"}
+    stories = []
+    for stages in ((LOG_STAGES if is_log else STAGES)[:1], None):
+        with load({" // 2 + 1": ""} | ends, is_log=is_log) as program:
+            result = grade(program, stages=stages)
+            stories.append(narrate(program, result.counterexample))
+    assert (result.verdict, result.cut) == ("stuck", [STAGES[-1]._replace(grows=not is_log)])
+    assert stories[0] == stories[1]
+
+
 def test_the_cause_says_if_the_acceptor_has_an_order_of_its_own(load):
     with load(MISTAKES["only the acceptor compares as text"], is_log=True) as program:
         story = narrate(program, long_runs(program).counterexample)
