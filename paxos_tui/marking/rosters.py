@@ -223,7 +223,9 @@ def _maximum_column(body: _Rows, width: int) -> int | None:
         value, *others = {row[column] for row in body}
         if others or any(_TIME_OR_NUMBER.fullmatch(row[column + 1]) for row in body):
             continue
-        if parse_number(value) or _is_scale(value):
+        # A group or a department may be a number too, but it follows words, and not the marks.
+        follows_words = all(any(map(str.isalpha, row[column - 1])) for row in body)
+        if (parse_number(value) and not follows_words) or _is_scale(value):
             return column
     return None
 

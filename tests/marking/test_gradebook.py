@@ -208,6 +208,27 @@ def test_marks_that_moodle_would_skip_are_refused(tmp_path, header, cells, words
         _read(tmp_path, _worksheet(header, cells), "", Decimal(12))
 
 
+@pytest.mark.parametrize("maximum", [{}, {"Bestwertung": '"0,00"'}], ids=["present", "older"])
+@pytest.mark.parametrize(
+    "details",
+    [
+        {"Status": "Zur Bewertung abgegeben", "Gruppe": "1"},
+        {"E-Mail-Adresse": "ada7@uni.example", "Abteilung": "12", "Status": "Keine Abgabe"},
+        {"Anmeldename": "ada7", "ID-Nummer": "4711", "E-Mail-Adresse": "ada@uni.example"},
+    ],
+    ids=["group", "department", "student number"],
+)
+def test_no_other_number_is_the_maximum_of_a_worksheet_without_a_grade(tmp_path, details, maximum):
+    cells = {"ID": "T11", "Name": "Ada Adams", **details, "Bewertung": "", **maximum}
+    cells |= {"Änderbar": "Ja", "Abgegeben": "-", "Bewertet": "-", "Feedback": ""}
+    with pytest.raises(GradebookError, match="with a maximum grade"):
+        _read(tmp_path, f"{','.join(cells)}\n{','.join(cells.values())}\n")
+    cells = {"ID": "T11", "Name": "Ada Adams", **details, "Bewertung": "", "Bestwertung": "20"}
+    cells |= {"Änderbar": "Ja", "Abgegeben": "-"}
+    gradebook = _read(tmp_path, f"{','.join(cells)}\n{','.join(cells.values())}\n")
+    assert (gradebook.title, gradebook.points) == ("Bewertung", 20)
+
+
 @pytest.mark.parametrize(
     ("header", "cells"),
     [
