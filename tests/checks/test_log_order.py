@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from paxos_engine import ClusterConfig
+from paxos_engine import ClusterConfig, check_linearizable, read_trace
 from paxos_engine.checks.linearizability import MAX_STEPS, ClientHistory
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.offline import judge_trace
@@ -71,7 +71,7 @@ def test_another_machine_may_answer_as_it_likes(has_own_machine):
 
 
 def test_a_filled_store_explains_all_its_results():
-    texts = ["1", "2", "a", "a b", "", "error", "(none)", "a, not 1"]
+    texts = ["1", "2", "a", "a b", "", "error", "(none)", "a, not 1", "9" * 18]
     for seed in range(1_500):
         rng = random.Random(seed)
         store = KeyValueStore()
@@ -103,6 +103,8 @@ def test_check_does_not_call_a_stale_read_safe_that_all_leaders_have_applied(tmp
     judgement = judge_trace(path)
     assert judgement.verdict == "not checked"
     assert "no initial contents explain the result for 'x'" in judgement.why_unchecked
+    with pytest.raises(NotDecided, match="no initial contents explain the result for 'x'"):
+        check_linearizable(read_trace(path))
 
 
 def test_a_store_that_its_program_has_filled_stays_safe(tmp_path):
@@ -113,3 +115,4 @@ def test_a_store_that_its_program_has_filled_stays_safe(tmp_path):
 
     judgement = judge_trace(recorded_reads(tmp_path / "run.jsonl", filled))
     assert (judgement.verdict, judgement.header.has_own_machine) == ("safe", False)
+    assert check_linearizable(read_trace(tmp_path / "run.jsonl")) is None
