@@ -190,6 +190,26 @@ async def test_a_lesson_without_moves_of_an_open_attempt_does_not_ask(keys, key)
         assert not await asks(console, key)
 
 
+async def test_a_solved_lesson_does_not_ask_after_its_last_move_is_undone():
+    session = at_task("majority")
+    async with open_lab(session.timeline) as console:
+        await console.keys("l > > l >")
+        assert session.is_solved
+        await console.keys("backspace")
+        assert not session.is_solved
+        assert not await asks(console, "q")
+
+
+@pytest.mark.slow
+async def test_own_moves_after_a_watched_solution_are_asked_about():
+    session = at_task("majority")
+    async with open_lab(session.timeline) as console:
+        await console.keys("V")
+        await console.until(lambda: session.is_solved)
+        await console.keys("backspace 1")
+        assert "lesson 2 has 1 unsaved move" in await asks(console, "q")
+
+
 @pytest.mark.slow
 async def test_a_lesson_that_was_left_is_kept_by_o_and_not_ended_without_a_question():
     async with open_lab(timeline_of(NarratedScenario(played("S04")))) as console:
