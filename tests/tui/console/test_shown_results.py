@@ -10,10 +10,11 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.ladder.fold import Ladder
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Replies
+from paxos_tui.timeline import index
 from tests.bundled_scenarios import played
 from tests.runtime.driving import new_cluster
 from tests.tui.command import call
-from tests.tui.driving import open_console, open_run
+from tests.tui.driving import open_console, open_run, timeline_of
 from tests.tui.lab_driving import LabDriver
 
 OK = re.compile(r"\bok\b")
@@ -47,6 +48,8 @@ def test_replay_agrees_with_the_program_and_the_recording_keeps_its_ok(tmp_path)
     results = record(path, "sett x 5", "set x ok", b"set x 1", "get x", "hello")
     assert results == ["ordered", "ok", "ordered", "ok", "ordered"]
     assert replies_in_log(path) == results
+    diagram = call("replay", str(path), "--mermaid").stdout
+    assert re.findall(r"reply #35;[2-9] (\w+)", diagram) == results
     assert "ordered" not in path.read_text().replace(str(tmp_path), "")
     assert call("check", str(path)).returncode == 0
 
@@ -94,6 +97,22 @@ def test_replies_that_share_a_message_keep_their_own_results_in_copies_of_a_view
         replies = [it for m in messages if type(m.body) is Replies for it in m.body.replies]
         assert replies
         assert [it.result for it in replies] == [results[it.sequence - 1] for it in replies]
+
+
+def test_seeking_back_through_checkpoints_keeps_the_results(tmp_path, monkeypatch):
+    monkeypatch.setattr(index, "CHECKPOINT_SPACING", 7)  # also between a command and its reply
+    results = record(tmp_path / "run.jsonl", *["hello", "set x 1"] * 3)
+    entries = list(read_trace(tmp_path / "run.jsonl"))
+    answers = [entry for entry in entries if type(entry.event) is ev.Answered]
+    cursor = timeline_of(entries).cursor
+    cursor.go_to_end()
+    cursor.finish_seek()
+    for answer, result in reversed(list(zip(answers, results, strict=True))):
+        cursor.go_to_event(answer.seq)
+        cursor.finish_seek()
+        replies = [row for row in cursor.rows().rows if row.kind == "reply"]
+        row = [row for row in replies if row.seq <= answer.seq][-1]
+        assert cursor.view.answers[-1].result == row.subject == result
 
 
 def test_a_trace_that_lacks_the_submission_knows_the_command_from_its_application(tmp_path):
