@@ -57,6 +57,8 @@ def test_content_is_stored_as_given(directory: Path, arguments: str, content: st
         ("'set port 80  # the default'", "a comment would be stored too"),
         ("set port 80 # the default", "a comment would be stored too"),
         ("set k v --value-file -", "write set KEY --value-file FILE"),
+        ("set --value-file -", "write set KEY --value-file FILE"),
+        ("get k --value-file -", "write set KEY --value-file FILE"),
         ("- --value-file -", "write set KEY --value-file FILE"),
         ("set k --value-file /no/such/file", "No such file"),
         ("set k '' --value-file -", "write set KEY --value-file FILE"),
