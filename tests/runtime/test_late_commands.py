@@ -81,6 +81,21 @@ def test_commands_behind_those_of_a_busy_daemon_count(ending, daemons, who, capl
     assert caplog.messages == []
 
 
+@pytest.mark.parametrize("is_last", [False, True])
+def test_a_flushed_worker_that_goes_on_with_a_heartbeat_loses_nothing(
+    ending, daemons, monkeypatch, is_last
+):
+    monkeypatch.setattr(late_commands, "GRACE_SECONDS", 0)
+    worker, _ = daemons
+    worker(submit, ending, 1000)
+
+    def now_and_then(*call):
+        if ending.ended % 100 == 0:
+            worker(*call)
+
+    assert settle(ending, now_and_then, is_last=is_last) == 1010
+
+
 def test_a_new_thread_for_each_command_is_one_busy_daemon(ending):
     for _ in range(20):
         on_new_thread(submit, ending, 1)
