@@ -67,7 +67,7 @@ def test_a_repeated_vote_is_counted_as_the_leader_counts_it() -> None:
 
 def test_the_lesson_on_many_decisions_needs_two() -> None:
     found = COURSE.find("commands")
-    assert {"reply #2 ok", "reply #3 ok"} <= set(log_of(solved("commands")))
+    assert {"reply #2 ordered", "reply #3 ordered"} <= set(log_of(solved("commands")))
     first = attempt("commands", "; ".join(move for _, move in found.puzzle.solution[:5]))
     assert found.unmet(first)
     assert "press s" in latest_aside(found, first).say

@@ -184,7 +184,7 @@ async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenari
         seen = painted(console)
     assert "accept #4 Y" in seen
     assert "accepted #4 [CHOSEN] 3/3" in seen
-    assert "reply #4 ok" in seen
+    assert "reply #4 ordered" in seen
 
 
 def test_only_the_table_of_all_nodes_has_a_row_for_each_of_two_chosen_values() -> None:
