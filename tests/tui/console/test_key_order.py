@@ -10,6 +10,7 @@ from textual import events
 from textual.widgets import Input
 
 from paxos_tui.console import keyboard
+from paxos_tui.console.screens.prompt import QuitScreen
 from paxos_tui.console.screens.work import Job, WorkScreen
 from paxos_tui.console.textual_private.key_parser import KeyParser
 from paxos_tui.timeline.lab import as_lab
@@ -168,6 +169,9 @@ async def test_a_job_that_can_be_cancelled_keeps_other_keys_but_takes_q(ignores_
 
         app.dialogs.open(WorkScreen(Job("Working.", lambda _: None)))
         console.press_at_once("q")
+        if moves:
+            await console.until(lambda: isinstance(app.screen, QuitScreen))
+            console.press_at_once("q")
         await console.until(lambda: app.return_code == 0)
 
 
