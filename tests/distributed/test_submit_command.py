@@ -15,7 +15,7 @@ import pytest
 
 from paxos_engine.roles.clients.typed import parse_words
 from paxos_tui.commands.submit import _refuse_dash_for_input, _Session
-from tests.distributed.commands import mistake, run
+from tests.distributed.commands import mistake, run, run_process
 from tests.distributed.harness import TIMEOUT, LocalCluster
 
 
@@ -115,6 +115,19 @@ def test_json_tells_a_missing_key_from_one_that_holds_none(directory: Path) -> N
     for key, code, missing in (("held", 0, False), ("absent", 5, True)):
         result = run("submit", directory, "get", key, "--json")
         assert (result.exit_code, json.loads(result.stdout)["missing"]) == (code, missing)
+
+
+def test_json_tells_a_refusal_from_a_key_that_holds_its_words(directory: Path) -> None:
+    run("submit", directory, "set", "text", "error: x")
+    for command, code, refused in (("get text", 0, False), ("cas text a b", 3, True)):
+        result = run("submit", directory, command, "--json")
+        assert (result.exit_code, json.loads(result.stdout)["refused"]) == (code, refused)
+
+
+@pytest.mark.parametrize("command", ["sett k v", "set k", "set k v # note"])
+def test_json_says_that_a_mistyped_command_was_not_sent(directory: Path, command: str) -> None:
+    result = run_process("submit", directory, command, "--json")
+    assert (result.returncode, json.loads(result.stdout)["outcome"]) == (2, "not sent")
 
 
 @pytest.mark.parametrize(("last", "code"), [("keys", 5), ("cas absent a b", 3), ("delete a", 2)])
