@@ -101,9 +101,10 @@ def test_close_ends_inside_submit_even_if_no_thread_can_be_seen(directory, monke
     wait_for(result_in_time(close_with_the_lock).done)
 
 
-def test_commands_are_answered_after_ctrl_c_inside_submit(directory):
+def test_commands_are_answered_after_ctrl_c_inside_submit(directory, caplog):
     with connect(directory) as connection:
         interrupt_each_step_of_submit(connection.submit, connection)
+    assert "unanswered" not in caplog.text
 
 
 @pytest.mark.quick_one_in(5)

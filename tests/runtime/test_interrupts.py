@@ -31,8 +31,10 @@ def cluster():
     assert not running.failures
 
 
-def test_ctrl_c_inside_submit(cluster):
+def test_ctrl_c_inside_submit(cluster, caplog):
     interrupt_each_step_of_submit(cluster.submit, cluster)
+    cluster.stop()
+    assert "unanswered" not in caplog.text
 
 
 def test_ctrl_c_inside_submit_then(cluster):

@@ -35,7 +35,7 @@ def daemons():
 
 def submit(ending, count):
     for _ in range(count):
-        ending.note_submitted()
+        ending.enqueue([], "x")
 
 
 def on_new_thread(*call):
@@ -107,7 +107,7 @@ def test_only_the_callbacks_of_earlier_commands_submit_commands_that_count(endin
 
     def reply_and_submit():
         ending.note_decided()
-        ending.note_submitted()
+        ending.enqueue([], "x")
         ending.note_ended()
 
     busy(submit, ending, 20)
