@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.checks.linearizability import ClientHistory
+from paxos_engine.checks.linearizability import ClientHistory, _by_key
 from paxos_engine.checks.linearization_search import Budget
 from paxos_engine.roles.events import Entry, Restarted
 from paxos_engine.simulation.swarm import generate_plan
@@ -38,6 +38,7 @@ def test_the_filtered_client_history_equals_the_full_one() -> None:
         full = ClientHistory()
         run_plan(generate_plan(seed), (checker.observe, full.observe, entries.append))
         budget = Budget(1_000_000)
-        assert checker._clients._by_key(budget) == full._by_key(budget)
+        filtered = _by_key(checker._clients._operations(), budget)
+        assert filtered == _by_key(full._operations(), budget)
         assert not checker._clients.inherited
     assert any(isinstance(entry.event, Restarted) and entry.event.accepted for entry in entries)
