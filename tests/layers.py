@@ -28,6 +28,7 @@ MAY_IMPORT = {
     "tomlfile": set(),
     "roles": set(),
     "faults": set(),
+    "typed_text": {"roles"},
     "wire": {"roles"},
     "storage": {"roles"},
     "trace": {"roles", "faults", "runner"},
@@ -36,12 +37,13 @@ MAY_IMPORT = {
     "why": {"trace", "roles", "faults", "ladder", "checks"},
     "node": {"roles", "storage"},
     "journal": {"roles", "node", "storage", "wire", "trace", "runner"},
-    "runtime": {*DRIVER_PARTS, "journal", "runner"},
+    "runtime": {*DRIVER_PARTS, "journal", "runner", "typed_text"},
     "simulation": {*DRIVER_PARTS, "journal", "extras"},
     "distributed": {*DRIVER_PARTS, "raw_output", "runtime", "tomlfile"},
     "store": {"roles", "runtime", "distributed"},
     "scenarios": {
         "roles", "node", "trace", "checks", "faults", "journal", "simulation", "why", "tomlfile",
+        "typed_text",
     },
     "lab": {
         "roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios",

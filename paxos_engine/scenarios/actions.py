@@ -12,7 +12,6 @@ from paxos_engine.faults.bandwidth import DEFAULT_MAX_QUEUED, Bandwidth, parse_r
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.assembly.rule_set import USER_CODE, is_variant_name
 from paxos_engine.roles.clients.client import check_value
-from paxos_engine.roles.clients.typed import parse_value
 from paxos_engine.scenarios.durations import split_duration
 from paxos_engine.scenarios.patterns import (
     NODE,
@@ -26,6 +25,7 @@ from paxos_engine.scenarios.patterns import (
 )
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.tomlfile import suggestion
+from paxos_engine.typed_text import parse_value
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine.roles.clients.typed import parse_words
+from paxos_engine.typed_text import parse_words
 from paxos_tui.commands.submit import _refuse_dash_for_input, _Session
 from tests.distributed.commands import mistake, run, run_process
 from tests.distributed.harness import TIMEOUT, LocalCluster

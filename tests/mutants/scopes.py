@@ -41,6 +41,7 @@ SAFETY: Final = Scope(
     "safety",
     sources=(
         "paxos_engine/roles/**/*",
+        "paxos_engine/typed_text",
         "paxos_engine/node/cycle",
         "paxos_engine/checks/*",
         "paxos_engine/storage/wal*",
@@ -54,6 +55,7 @@ SAFETY: Final = Scope(
     ),
     tests=(
         "roles",
+        "typed_text",
         "checks",
         "storage",
         "grader",

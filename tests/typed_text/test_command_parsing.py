@@ -6,9 +6,9 @@ import random
 
 import pytest
 
-from paxos_engine.roles.clients.typed import has_open_quote, misreading, parse_value, parse_words
 from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_engine.roles.history.store_commands import is_store_command, read_command
+from paxos_engine.typed_text import has_open_quote, misreading, parse_value, parse_words
 from tests.roles.any_text import any_text
 
 

@@ -9,17 +9,17 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from paxos_engine.lab.moves import parse_line, submit_move
-from paxos_engine.roles.clients.typed import (
+from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.history.store_commands import read_command
+from paxos_engine.typed_text import (
     misreading,
     parse_typed,
     parse_value,
     parse_words,
     prefix_to_list,
 )
-from paxos_engine.roles.history.machine import KeyValueStore
-from paxos_engine.roles.history.store_commands import read_command
-from tests.roles import released_parser
 from tests.roles.any_text import any_text
+from tests.typed_text import released_parser
 
 QUOTES = ['""', "''", "``", "\u201c\u201d", "\u2018\u2019", "\u201e\u201c"]
 
