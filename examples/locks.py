@@ -92,5 +92,8 @@ def call(cluster: Cluster | Connection, *command: str, pause: float = 1.0) -> st
 if __name__ == "__main__":
     if len(sys.argv) < 3:
         sys.exit(__doc__)
-    with connect(sys.argv[1]) as connection:
+    connection = connect(sys.argv[1])
+    try:
         print(call(connection, *sys.argv[2:]))
+    finally:
+        connection.close(wait=False)  # after Ctrl-C, nobody would get the token

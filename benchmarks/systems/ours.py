@@ -48,8 +48,12 @@ def running(setup: Setup) -> Iterator[Cluster]:
         data_dir = Path(directory) / "data" if setup.durable else None
         options = {"acceptors": setup.acceptors, "data_dir": data_dir, **setup.options}
         with Cluster(ClusterConfig(**options)) as cluster:
-            cluster.submit("first").result(TIMEOUT)
-            yield cluster
+            try:
+                cluster.submit("first").result(TIMEOUT)
+                yield cluster
+            except BaseException:
+                cluster.stop(wait=False)
+                raise
             cluster.stop()  # or a baseline logs the commands that a load leaves unanswered
 
 

@@ -70,8 +70,12 @@ def running(options: Options) -> Iterator[tuple[ClusterSpec, Connection, int]]:
         if not up.stdout.readline():
             raise RuntimeError(Path(log.name).read_text(encoding="utf-8").strip())
         connection = stack.enter_context(closing(connect(spec.directory, timeout=ours.TIMEOUT)))
-        connection.submit("first").result(ours.TIMEOUT)
-        yield spec, connection, up.pid
+        try:
+            connection.submit("first").result(ours.TIMEOUT)
+            yield spec, connection, up.pid
+        except BaseException:
+            connection.close(wait=False)  # Ctrl-C has also stopped `up`
+            raise
 
 
 def _pids(status: ClusterStatus) -> dict[str, int]:

@@ -1,5 +1,6 @@
 """`stop`, `close` and the end of a block wait for commands, and log those that they give up."""
 
+import asyncio
 import atexit
 import gc
 import itertools
@@ -7,7 +8,6 @@ import random
 import sys
 import threading
 import weakref
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 from functools import partial
 from types import SimpleNamespace
@@ -28,6 +28,9 @@ pytestmark = pytest.mark.real_time
 
 FOR_EVER = 1e6
 
+LONG_PATIENCE = WAIT_TIMEOUT
+"""Outlasts `result_in_time`. It has an end, because the block of a failing test waits too."""
+
 
 def end(client, **options):
     return client.stop(**options) if isinstance(client, Cluster) else client.close(**options)
@@ -45,7 +48,7 @@ def _no_notice(monkeypatch):
 
 @pytest.fixture
 def _patient(monkeypatch):
-    monkeypatch.setattr(submissions, "PATIENCE_SECONDS", FOR_EVER)
+    monkeypatch.setattr(submissions, "PATIENCE_SECONDS", LONG_PATIENCE)
 
 
 @pytest.fixture(params=["cluster", "connection"])
@@ -211,68 +214,104 @@ def test_a_block_gives_up_and_logs_the_commands_that_were_not_cancelled(silent, 
     assert message.startswith(f"the with block ends with {count} unanswered commands")
 
 
-@pytest.mark.parametrize("error", [TimeoutError, KeyboardInterrupt])
-def test_a_block_that_raises_does_not_wait(silent, error, caplog):
-    def fail():
-        with suppress(error), silent(FOR_EVER) as client:
-            client.submit("a")
-            raise error
+@pytest.fixture(scope="module")
+def processes(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("unanswered") / "demo"
+    with LocalCluster(directory, leaders=1, acceptors=1, clients=1):
+        yield directory
 
-    result_in_time(fail)
+
+@pytest.fixture(params=["cluster", pytest.param("connection", marks=pytest.mark.slow)])
+def healthy(request, _patient):
+    """Return a client that gets answers, and has not had one yet."""
+    if request.param == "connection":
+        return connect(request.getfixturevalue("processes"), LONG_PATIENCE)
+    return small_cluster().start()
+
+
+def burst(client):
+    return [client.submit("set k v") for _ in range(300)]
+
+
+def are_answered(futures):
+    return [future.result(0).result for future in futures] == ["ok"] * 300
+
+
+@pytest.mark.parametrize("kind", [ValueError, KeyboardInterrupt, asyncio.CancelledError])
+def test_a_block_that_raises_waits_and_keeps_its_exception(healthy, kind, caplog):
+    error = kind()
+    with pytest.raises(kind) as raised, healthy:  # noqa: PT012
+        futures = burst(healthy)
+        raise error
+    assert are_answered(futures)
+    assert raised.value is error
+    assert caplog.messages == []
+
+
+def test_a_break_out_of_a_generator_waits_for_its_block(healthy):
+    def batches():
+        with healthy:
+            while True:
+                yield burst(healthy)
+
+    futures = []
+    for batch in batches():
+        futures += batch
+        break
+    assert are_answered(futures)
+
+
+def test_an_end_in_a_handler_of_ctrl_c_waits(healthy):
+    futures = burst(healthy)
+    with suppress(KeyboardInterrupt), ExitStack() as stack:
+        stack.callback(end, healthy)
+        raise KeyboardInterrupt
+    assert are_answered(futures)
+
+
+def test_submit_returns_while_an_exception_is_its_own_context(healthy):
+    def submit_in_handler():
+        try:
+            raise OSError
+        except OSError as error:
+            error.__context__ = error
+            return healthy.submit("set k v")
+
+    assert result_in_time(submit_in_handler).result(WAIT_TIMEOUT).result == "ok"
+    end(healthy)
+
+
+def test_a_block_that_raises_in_an_outage_gives_up_after_its_patience(silent, caplog):
+    with suppress(ValueError), silent(0.3) as client:
+        future = client.submit("a")
+        raise ValueError
+    assert isinstance(future.exception(0), OutcomeUnknown)
     (message,) = caplog.messages
     assert message.startswith("the with block ends with 1 unanswered command (")
 
 
-def test_an_end_during_ctrl_c_does_not_wait(silent):
-    client = silent(FOR_EVER)
+def test_a_handler_in_the_block_can_skip_the_wait(silent):
+    client = silent(LONG_PATIENCE)
     future = client.submit("a")
 
     def interrupt():
-        with suppress(KeyboardInterrupt), ExitStack() as stack:
-            stack.callback(end, client)
-            raise KeyboardInterrupt
+        with suppress(KeyboardInterrupt), client:
+            try:
+                raise KeyboardInterrupt
+            except BaseException:
+                end(client, wait=False)
+                raise
 
     result_in_time(interrupt)
     assert isinstance(future.exception(0), OutcomeUnknown)
 
 
-def raise_and_handle(error, handler):
-    try:
+@pytest.mark.parametrize("error", [KeyboardInterrupt, SystemExit, TimeoutError])
+def test_of_all_that_can_interrupt_a_wait_only_ctrl_c_gives_it_up(error):
+    ending = Ending(FOR_EVER)
+    with pytest.raises(error), ending.until_interrupted():
         raise error
-    except type(error):
-        handler()
-
-
-@pytest.mark.usefixtures("_patient")
-@pytest.mark.parametrize("how", ["stop", "finally", "nested error", "new cluster"])
-def test_an_end_waits_for_what_a_handler_of_ctrl_c_has_submitted(how):
-    cluster = small_cluster()
-    futures = []
-
-    def submit():
-        futures.extend(cluster.submit("incr n") for _ in range(300))
-
-    with suppress(KeyboardInterrupt), cluster:
-        try:
-            raise KeyboardInterrupt
-        finally:
-            if how == "nested error":
-                raise_and_handle(ValueError(), submit)
-            elif how == "new cluster":
-                with small_cluster() as cluster, ThreadPoolExecutor(1) as pool:
-                    pool.submit(submit)
-            else:
-                submit()
-            if how == "stop":
-                cluster.stop()
-    assert futures[-1].result(0).result == "300"
-
-
-def test_a_handled_ctrl_c_does_not_make_the_next_one_wait(silent):
-    client = silent(FOR_EVER)
-    raise_and_handle(KeyboardInterrupt(), lambda: client.submit("a"))
-    result_in_time(lambda: raise_and_handle(KeyboardInterrupt(), lambda: end(client)))
-    assert client.unanswered == 0
+    assert ending.may_wait == (error is not KeyboardInterrupt)
 
 
 def test_a_wait_of_two_seconds_is_logged_once(monkeypatch, caplog):
@@ -291,7 +330,7 @@ def test_a_wait_of_two_seconds_is_logged_once(monkeypatch, caplog):
 
 
 def test_wait_false_also_ends_the_wait_of_another_thread(silent, caplog):
-    client = silent(FOR_EVER)
+    client = silent(LONG_PATIENCE)
     client.submit("a")
     waiter = threading.Thread(target=end, args=[client], daemon=True)
     waiter.start()
@@ -331,7 +370,6 @@ def compare_log_with_futures(open_client, caplog):
 
 
 @pytest.mark.slow
-def test_the_numbers_are_those_of_the_futures(tmp_path, caplog):
+def test_the_numbers_are_those_of_the_futures(processes, caplog):
     compare_log_with_futures(Cluster, caplog)
-    with LocalCluster(tmp_path / "demo", leaders=1, acceptors=1, clients=1):
-        compare_log_with_futures(lambda: connect(tmp_path / "demo"), caplog)
+    compare_log_with_futures(lambda: connect(processes), caplog)
