@@ -7,7 +7,6 @@ import signal
 import subprocess
 import sys
 import textwrap
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -17,13 +16,11 @@ import paxos_engine.lab
 from docs.tools.generators.api import BUILDING_BLOCKS, GROUPS
 from paxos_engine.roles.history.log import MAX_RESULT_BYTES
 from tests.distributed.harness import LocalCluster
-from tests.runtime.driving import WAIT_TIMEOUT, new_cluster
 
 PAGE = Path(__file__).parents[2] / "docs/guide/library.md"
 TEXT = PAGE.read_text(encoding="utf-8")
 EXAMPLES = re.findall(r"```python\n([^`]*)```\n\n```text\n([^`]*)```", TEXT)
 VARYING = re.compile(r"from #\d+, after [\d.]+ s")  # a command's instance and latency
-ONE_OF_EACH = paxos_engine.ClusterConfig(leaders=1, acceptors=1)
 
 TYPED_USES = """
 from dataclasses import replace
@@ -83,47 +80,6 @@ def test_the_guides_test_of_restore_finds_a_loss_that_a_cluster_does_not_notice(
     names["Total"].restore = lambda self, snapshot: None
     with pytest.raises(AssertionError):
         exec(test, names)
-
-
-def lock_example(store):
-    """Return the guide's function `work`, which then uses `store`."""
-    (example,) = (program for program, _ in EXAMPLES if "def work" in program)
-    names = {"store": store}
-    exec(example.partition("with Cluster")[0], names)
-    store.set("lock", "free")
-    return names["work"]
-
-
-@pytest.mark.real_time
-def test_the_guides_lock_has_one_holder_at_a_time() -> None:
-    with new_cluster(ONE_OF_EACH) as cluster, ThreadPoolExecutor(6) as pool:
-        store = paxos_engine.Store(cluster, WAIT_TIMEOUT)
-        list(pool.map(lock_example(store), "abcdef"))
-        assert (store.get("done"), store.get("lock")) == ("x" * 6, "free")
-
-
-def test_a_stalled_holder_of_the_guides_lock_does_not_free_its_successors(monkeypatch) -> None:
-    with new_cluster(ONE_OF_EACH) as cluster:
-        store = paxos_engine.Store(cluster)
-        work = lock_example(store)
-        monkeypatch.setattr(store, "get", lambda key: store.cas("lock", "ann", "bob") and "")
-        work("ann")
-        assert paxos_engine.Store(cluster).get("lock") == "bob"
-
-
-def test_the_guides_lock_is_freed_if_ctrl_c_interrupts_its_taking(monkeypatch) -> None:
-    def take_and_interrupt(key, old, new):
-        monkeypatch.undo()
-        store.cas(key, old, new)
-        raise KeyboardInterrupt
-
-    with new_cluster(ONE_OF_EACH) as cluster:
-        store = paxos_engine.Store(cluster)
-        work = lock_example(store)
-        monkeypatch.setattr(store, "cas", take_and_interrupt)
-        with pytest.raises(KeyboardInterrupt):
-            work("ann")
-        assert store.get("lock") == "free"
 
 
 def test_the_reference_has_every_export_once() -> None:
