@@ -12,6 +12,7 @@ from paxos_engine.roles.history.key_pages import MAX_UNREAD_CHANGES, KeyIndex, l
 from paxos_engine.roles.history.log import clipped
 from paxos_engine.roles.history.machine import OK, KeyValueStore
 from paxos_engine.roles.history.store_commands import (
+    is_refusal,
     is_store_command,
     pack,
     unpack,
@@ -111,3 +112,24 @@ def test_keys_are_sorted_once_until_many_have_changed(monkeypatch: pytest.Monkey
             store.apply(f"set {count}/{number} v")
         assert keys_of(store) == sorted(store.items)
         assert len(made) == sorts
+
+
+@pytest.mark.parametrize(
+    ("command", "is_refused"),
+    [
+        ("get k", False),
+        (" get k", False),
+        (pack("get:", ["k"]), False),
+        (pack("keys:", ["", ""]), False),
+        ("del absent", False),
+        ("error", False),
+        ("get k k", True),
+        ("incr k", True),
+        (pack("cas:", ["k", None, "1"]), True),
+    ],
+)
+def test_a_refusal_is_told_from_a_content_with_the_same_words(command, is_refused) -> None:
+    store = KeyValueStore()
+    store.apply("set k error: write get KEY")
+    store.apply("set error: 1")
+    assert is_refusal(command, store.apply(command).result) is is_refused
