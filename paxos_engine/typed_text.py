@@ -130,18 +130,6 @@ def misreading(value: str) -> str:
     return ""
 
 
-def has_open_quote(text: str) -> bool:
-    """Return whether the content in a typed line opens a quote, and does not close it."""
-    verb, tokens = _split_command(text)
-    content = tokens[-1] if verb == "set" else ""
-    closing = _QUOTES.get(content[:1])
-    if closing is None or _is_quoted(content):
-        return False
-    if content.startswith(closing * 3):  # as in Python, TOML and Markdown
-        closing *= 3
-    return closing not in content[len(closing) :].replace(f"\\{closing}", "")
-
-
 def _write_cas(key: str, old: str, new: str) -> str:
     if new == ABSENT:  # a lock would look free, and never be taken again
         raise ValueError(
@@ -159,6 +147,7 @@ def _typed_command(text: str) -> tuple[str, list[str]]:
         if token[-2] == "\\" and token[-1] in unquoted:  # as in: set "5\" disk" 1
             raise ValueError("a backslash escapes no quote: use quotes of another kind around it")
     if verb == "set" and not _is_quoted(tokens[-1]) and not _is_json(tokens[-1]):
+        _check_quote_closed(tokens[-1])
         _check_unquoted(tokens[-1])
         _check_unambiguous(tokens[-1])
     return verb, [_unquote(token) for token in tokens]
@@ -227,6 +216,17 @@ def _first_token(name: str, text: str) -> tuple[str, str]:
     if rest[:1].strip():
         raise ValueError(f"a space must follow the closing quote of {name}")
     return text[0] + quoted + closing, rest.lstrip()
+
+
+def _check_quote_closed(content: str) -> None:
+    """Raise ValueError if newly typed CONTENT begins with a quote, and does not close it."""
+    closing = _QUOTES.get(content[0])
+    if closing is None:
+        return
+    if content.startswith(closing * 3):  # as in Python, TOML and Markdown
+        closing *= 3
+    if closing not in content[len(closing) :].replace(f"\\{closing}", ""):
+        raise ValueError(f"the quote before CONTENT is not closed: close it, or {_USE_QUOTES}")
 
 
 def _check_unquoted(content: str) -> None:

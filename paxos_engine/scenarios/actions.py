@@ -248,7 +248,7 @@ def _submit(rest: str) -> Action | None:
 
 
 def _value(text: str) -> str:
-    """Return one word or quotation verbatim, and read several words as the console does."""
+    """Return one word or quotation verbatim, and read several words with `parse_value`."""
     try:
         words = split(text)
     except PatternError:

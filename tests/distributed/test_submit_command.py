@@ -38,6 +38,7 @@ def directory(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
         ("-- set k --raw", "--raw"),
         ("-- set k 'ls --json'", "ls --json"),
         ("set k '1 # meant'", "1 # meant"),
+        ("""set k '"hello world'""", '"hello world'),
     ],
 )
 def test_content_is_stored_as_given(directory: Path, arguments: str, content: str) -> None:
@@ -54,6 +55,7 @@ def test_content_is_stored_as_given(directory: Path, arguments: str, content: st
         ("get a b", "too many words"),
         ("keys a b", "too many words: write keys [PREFIX]"),
         ("set x = 1", "leave out the ="),
+        ("""'set k "hello world'""", "the quote before CONTENT is not closed"),
         ("'set port 80  # the default'", "a comment would be stored too"),
         ("set port 80 # the default", "a comment would be stored too"),
         ("set k v --value-file -", "write set KEY --value-file FILE"),

@@ -8,7 +8,7 @@ import pytest
 
 from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_engine.roles.history.store_commands import is_store_command, read_command
-from paxos_engine.typed_text import has_open_quote, misreading, parse_value, parse_words
+from paxos_engine.typed_text import misreading, parse_typed, parse_value, parse_words
 from tests.roles.any_text import any_text
 
 
@@ -83,6 +83,8 @@ def test_words_from_a_shell_are_kept_exactly() -> None:
         ('set k "cd work', True),
         ("SET 'k' \u201ca", True),
         ('set k "', True),
+        ("set k 'tis", True),
+        ('set k "a # b', True),
         ('set k "echo \\"hi\\"', True),
         ('set k "C:\\dir\\"', False),
         ('set k """first line', True),
@@ -93,8 +95,24 @@ def test_words_from_a_shell_are_kept_exactly() -> None:
         ('say "hello', False),
     ],
 )
-def test_an_open_quote_before_the_content_is_noticed(line: str, is_open: bool) -> None:
-    assert has_open_quote(line) is is_open
+def test_an_open_quote_before_the_content_is_refused(line: str, is_open: bool) -> None:
+    for parse in (parse_typed, lambda text: parse_words([text])):
+        try:
+            parse(line)
+        except ValueError as error:
+            reason = str(error)
+        else:
+            reason = ""
+        assert ("the quote before CONTENT is not closed" in reason) is is_open
+
+
+@pytest.mark.parametrize("content", ['"hello world', "'tis", "\u201ca"])
+def test_an_open_quote_is_kept_in_outer_quotes_separate_words_and_scenarios(content: str) -> None:
+    value = f"set k {content}"
+    assert parse_typed(f"set k `{content}`") == value
+    assert parse_words(["set", "k", content]) == value
+    assert parse_words(["set", "k", *content.split()]) == value
+    assert parse_value(value) == value
 
 
 def test_a_plain_set_is_refused_if_and_only_if_get_would_not_return_its_content() -> None:
