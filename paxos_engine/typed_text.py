@@ -130,6 +130,11 @@ def misreading(value: str) -> str:
     return ""
 
 
+def is_blank_or_comment(line: str) -> bool:
+    """Return whether a list of store commands skips `line`."""
+    return _strip(line)[:1] in ("", "#")
+
+
 def _write_cas(key: str, old: str, new: str) -> str:
     if new == ABSENT:  # a lock would look free, and never be taken again
         raise ValueError(

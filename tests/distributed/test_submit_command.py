@@ -170,7 +170,7 @@ def test_lines_of_standard_input_take_effect_in_order(directory: Path, encoding:
     [
         (b"incr m 5", "too many words"),
         (b"delete m", "'delete' is not a store command"),
-        (b"# a heading", "'#' is not a store command"),
+        (b"a heading", "'a' is not a store command"),
         (b"set m caf\xe9", "save the input as UTF-8"),
         (b'set m "cd work', "quote before CONTENT is not closed"),
         (b'set "m n" "cd work', "quote before CONTENT is not closed"),
@@ -178,6 +178,7 @@ def test_lines_of_standard_input_take_effect_in_order(directory: Path, encoding:
         (rb'SET m "a \"q\" b"', "a backslash escapes no quote"),
         pytest.param(b"x" * 60_001, "60,000", id="long value"),
         pytest.param(b" " * 200_000, "100,000", id="long line"),
+        pytest.param(b"#" * 100_001 + b"del m", "100,000", id="long comment"),
     ],
 )
 def test_the_first_bad_line_ends_the_input(directory: Path, line: bytes, reason: str) -> None:
@@ -189,11 +190,28 @@ def test_the_first_bad_line_ends_the_input(directory: Path, line: bytes, reason:
     assert run("submit", directory, "get m").output == "1\n"
 
 
+@pytest.mark.parametrize(
+    "title", [b"# week 7", b" \t#del t", "\u200b# it's".encode(), b"# \xdcbung", b"#"]
+)
+def test_a_title_in_the_input_is_skipped_like_a_blank_line(directory: Path, title: bytes) -> None:
+    lines = b"\n".join([title, b"set t #1", title, b"get t"])
+    result = run("submit", directory, "-", "--json", stdin=lines)
+    answers = [(it["line"], it["result"]) for it in map(json.loads, result.stdout.splitlines())]
+    assert (result.exit_code, answers) == (0, [(2, "ok"), (4, "#1")])
+
+
+def test_a_title_is_a_value_with_only_order_and_in_an_argument(directory: Path) -> None:
+    assert run("submit", directory, "-", "--only-order", stdin=b"# week 7\n").output == "ordered\n"
+    assert "'#' is not a store command" in mistake("submit", directory, "# week 7")
+
+
 @pytest.mark.slow
 def test_comments_for_another_state_machine_are_reported_once(directory: Path, capsys) -> None:
     with closing(_Session(directory, TIMEOUT, as_json=False, has_store=False)) as session:
         session.submit_lines(iter(["lock a#1", "lock b # mine", "# the end"]))
-    (warning,) = capsys.readouterr().err.splitlines()
+    output = capsys.readouterr()
+    assert len(output.out.splitlines()) == 3
+    (warning,) = output.err.splitlines()
     assert "line 2: # starts no comment" in warning
 
 
