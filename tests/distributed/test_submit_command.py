@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import json
 import os
 import re
@@ -13,10 +14,16 @@ from pathlib import Path
 
 import pytest
 
+from paxos_engine import OutcomeUnknown
 from paxos_engine.typed_text import parse_words
+from paxos_tui.cli import cli
 from paxos_tui.commands.submit import _refuse_dash_for_input, _Session
+from paxos_tui.output import checked_output
 from tests.distributed.commands import mistake, run, run_process
 from tests.distributed.harness import TIMEOUT, LocalCluster
+
+FULL = Path("/dev/full")
+needs_full = pytest.mark.skipif(not FULL.exists(), reason="needs a device that is always full")
 
 
 @pytest.fixture(scope="module")
@@ -308,3 +315,61 @@ def test_a_refusal_ends_the_input_but_a_stored_error_does_not(directory: Path) -
     assert (result.exit_code, len(result.stdout.splitlines())) == (3, 4)
     assert "line 4: the store refused it" in result.stderr
     assert run("submit", directory, "get e").output == "error: x\n"
+
+
+def exit_code_writing_to(output: Path | int, *arguments: object) -> int:
+    with open(output, "w") as stream, pytest.raises(SystemExit) as ended, checked_output(stream):
+        cli.main(["submit", *map(str, arguments)])
+    return ended.value.code
+
+
+@needs_full
+@pytest.mark.parametrize(
+    ("arguments", "code"),
+    [
+        ("incr full", 4),
+        ("incr full --json", 4),
+        ("get full --raw", 4),
+        ("keys full", 4),
+        ("cas full no yes", 3),
+        ("get absent", 5),
+        ("get a b --json", 2),
+    ],
+)
+def test_the_exit_code_tells_the_outcome_although_the_output_fails(
+    directory: Path, capsys, arguments: str, code: int
+) -> None:
+    run("submit", directory, "set full 0")
+    assert exit_code_writing_to(FULL, directory, *arguments.split()) == code
+    assert "the output cannot be written: No space left" in capsys.readouterr().err
+
+
+@needs_full
+def test_an_unknown_outcome_keeps_its_code_if_the_output_fails(directory, monkeypatch) -> None:
+    def lose_answer(*_: object) -> None:
+        raise OutcomeUnknown("no answer")
+
+    monkeypatch.setattr(_Session, "_request", lose_answer)
+    assert exit_code_writing_to(FULL, directory, "incr", "full", "--json") == 1
+
+
+@needs_full
+@pytest.mark.parametrize(("first", "content"), [("incr full", "1\n"), ("get absent", "0\n")])
+def test_no_line_is_sent_after_the_output_has_failed(
+    directory: Path, monkeypatch, capsys, first: str, content: str
+) -> None:
+    run("submit", directory, "set full 0")
+    lines = io.BytesIO(f"{first}\n\nincr full\n".encode())
+    monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(lines))
+    assert exit_code_writing_to(FULL, directory, "-") == 4
+    assert capsys.readouterr().err.splitlines() == [
+        "paxos-tui: line 1: the output cannot be written: No space left on device",
+        "paxos-tui: line 3: neither this line nor a later one was sent",
+    ]
+    assert run("submit", directory, "get full").output == content
+
+
+def test_a_closed_pipe_keeps_its_exit_code(directory: Path) -> None:
+    reader, writer = os.pipe()
+    os.close(reader)
+    assert exit_code_writing_to(writer, directory, "incr", "piped") == 141
