@@ -56,6 +56,7 @@ NOTATION: Final = {
     "not synced": "in a node's pane: this record is not on disk yet, so a power cut would take it",
     "nack": "an acceptor's no to a prepare or an accept: it has promised a higher number",
     "no-op": "a value that does nothing, and fills a gap",
+    "ordered": "the answer to text that is no store command: it is chosen, but changes nothing",
     "open session": (
         "the first command of each client: with a session, a command that is sent twice is applied"
         " once"

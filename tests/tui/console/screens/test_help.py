@@ -88,6 +88,10 @@ def test_every_sign_and_every_colour_is_explained(signs: Glyphs) -> None:
     assert {*COLOURS.values()} <= {meaning for _, meaning in found}
 
 
+def test_the_answer_ordered_is_explained() -> None:
+    assert "changes nothing" in dict(rows(timeline_of("fresh"), "signs"))["ordered"]
+
+
 def test_the_help_of_a_lesson_has_only_the_keys_and_signs_that_are_introduced() -> None:
     first = at_task("1").timeline
     second = at_task("2").timeline
