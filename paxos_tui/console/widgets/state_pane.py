@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from rich.cells import cell_len
+
 from paxos_engine import ClusterView, NodeView
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
-from paxos_tui.text import fit, visible
+from paxos_tui.text import fit, fit_middle, visible
 
 MISSING_KEYS_NOTE: Final = "older keys are not listed: submit get KEY to read one"
 
@@ -28,7 +30,7 @@ class StatePane(LineTable):
 
     def heading(self, width: int) -> list[Part]:
         """Return the names of the columns."""
-        return [column("leader or key", 14), Part("progress or value")]
+        return [column("leader or key", self._key_width(width)), Part("progress or value")]
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one leader or one key."""
@@ -39,15 +41,23 @@ class StatePane(LineTable):
             target = self.view.behind(node)
             activity = f", {progress(node, target)}" if target or node.fetched is not None else ""
             text = f"{node.applied_up_to:,} applied{activity}  {node.state_hash or '-'}"
-            return [column(node.name, 14, "strong"), Part(text, "chosen")]
+            return [column(node.name, self._key_width(width), "strong"), Part(text, "chosen")]
         ahead = self._ahead()
         assert ahead is not None
         if number == len(leaders) + len(ahead.items):
             return [Part(fit(MISSING_KEYS_NOTE, width), "dim")]
         key = sorted(ahead.items)[number - len(leaders)]
-        parts = [column(visible(key or '""', 14), 14)]
-        parts.append(Part(visible(ahead.items[key], remaining_width(parts, width)), "plain"))
-        return parts
+        value = ahead.items[key]
+        # A key that is too long for its column takes half the row, or all that its value leaves.
+        room = max(width // 2, width - cell_len(f"  {visible(value)}"))
+        name = fit_middle(visible(key or '""'), room)
+        parts = [column(name, max(cell_len(name), self._key_width(width)))]
+        return [*parts, Part(visible(value, remaining_width(parts, width)), "plain")]
+
+    def _key_width(self, width: int) -> int:
+        """Return the width of the first column, which grows with the keys to a third of a row."""
+        keys = ahead.items if (ahead := self._ahead()) else ()
+        return max(14, min(max(map(len, keys), default=0), width // 3))
 
     def _ahead(self) -> NodeView | None:
         """Return the leader that has applied most."""
