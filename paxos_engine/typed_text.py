@@ -14,6 +14,8 @@ from typing import Final
 from paxos_engine.roles.clients.client import check_value
 from paxos_engine.roles.history.store_commands import ABSENT, USAGE, read_command, write_command
 
+KEYS: Final = "keys"
+
 _QUOTES: Final = {
     '"': '"',
     "'": "'",
@@ -44,12 +46,17 @@ def parse_typed(text: str) -> str:
 
     Surrounding white space is removed. A command of the key-value store also gets a lower-case
     verb and loses the quotes around its arguments. It stays plain, unless only the exact form can
-    hold them. Any other text stays as it is.
+    hold them. `KEYS` is not to be submitted, but asks for the keys. Any other text stays as it is.
 
     Raises:
         ValueError: the text is empty, too long or ambiguous. The message is one line, and does
             not repeat the text.
     """
+    word, prefix = _first_word(_strip(text))
+    if word.lower() == KEYS:
+        if prefix:
+            raise ValueError("keys takes no prefix here: write it alone, to see all keys")
+        return KEYS
     verb, arguments = _typed_command(text)
     plain = " ".join([verb, *arguments])
     if read_command(plain) != [verb, *arguments] or misreading(plain):
@@ -103,7 +110,7 @@ def parse_value(text: str) -> str:
 def prefix_to_list(words: Sequence[str]) -> str | None:
     """Return PREFIX if the words for `parse_words` are `keys [PREFIX]`, and otherwise None."""
     verb, typed = _first_word(_strip(words[0]))
-    if verb.lower() != "keys":
+    if verb.lower() != KEYS:
         return None
     prefixes = list(words[1:])
     if typed:
