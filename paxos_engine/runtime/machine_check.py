@@ -11,7 +11,7 @@ from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
 from paxos_engine.runtime.checked_log import CheckedLog
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.storage.machine_record import KEY_VALUE_STORE
+from paxos_engine.storage.machine_record import EXTENDING_SCRIPT, KEY_VALUE_STORE, SCRIPT_MODULES
 
 _ARGUMENTS: Final = {"apply": ("value",), "snapshot": (), "restore": ("snapshot",)}
 """The methods of a machine, and the arguments with which they are called."""
@@ -57,7 +57,11 @@ class MachineFactory:
 
 def machine_name(kind: type) -> str:
     """Return the name under which a data directory records a class of machines."""
-    return KEY_VALUE_STORE if kind is KeyValueStore else f"{kind.__module__}:{kind.__qualname__}"
+    module = kind.__module__
+    extends_namesake = any(base.__qualname__ == kind.__qualname__ for base in kind.__mro__[1:])
+    if module in SCRIPT_MODULES and extends_namesake:
+        module = EXTENDING_SCRIPT
+    return KEY_VALUE_STORE if kind is KeyValueStore else f"{module}:{kind.__qualname__}"
 
 
 def lineage_of(kind: type) -> tuple[str, ...]:
