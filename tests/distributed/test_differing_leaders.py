@@ -63,7 +63,7 @@ def hosts(tmp_path):
         first.up()
         wait_for(lambda: run("status", rest.directory, "--strict").exit_code == 0)
         assert answer(rest, "sell") == "5"
-        wait_for(lambda: rest.status("C1").refusal)
+        wait_for(lambda: rest.status("C1").difference)
         yield hosts
 
 

@@ -91,5 +91,5 @@ def test_a_refused_command_is_not_sent_and_the_cluster_has_failed():
 
 @pytest.mark.parametrize(("was_sent", "kind"), [(True, OutcomeUnknown), (False, NotSent)])
 def test_no_other_error_says_that_the_cluster_has_failed(was_sent, kind):
-    outcome = services.CommandOutcome(0, services.pack_value("C1 is busy"), was_sent=was_sent)
+    outcome = services.CommandOutcome(0, services.pack_value(DIFFERENCE), was_sent=was_sent)
     assert type(services.error_of(outcome)) is kind
