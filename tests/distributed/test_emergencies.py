@@ -177,6 +177,18 @@ def test_leaders_with_their_own_hash_seeds_reveal_the_order_of_a_set(tmp_path, m
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("seed", "warnings"), [("", ["diverged"]), ("7", [])])
+def test_leaders_under_one_up_share_only_a_given_hash_seed(tmp_path, monkeypatch, seed, warnings):
+    monkeypatch.setenv("PYTHONHASHSEED", seed)
+    cluster = LocalCluster(tmp_path / "c", machine="set_order:Machine", acceptors=1, clients=1)
+    (cluster.directory / "set_order.py").write_text(SET_ORDER)
+    with cluster:
+        count(cluster, 1)
+        cluster.wait_until_applied(2)
+        assert kinds(status(cluster, timeout=3)) == warnings
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("is_stored", [False, True], ids=["old sales", "later sales"])
 def test_the_way_back_from_a_changed_price_keeps_the_total(tmp_path, monkeypatch, is_stored):
     monkeypatch.chdir(tmp_path)  # for FILE

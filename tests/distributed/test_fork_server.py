@@ -8,13 +8,17 @@ import os
 import signal
 from multiprocessing.connection import Pipe
 from pathlib import Path
+from unittest.mock import Mock
 
 import psutil
 import pytest
 
 from paxos_engine.distributed.control import Control
+from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.supervisor import launcher
+from paxos_engine.distributed.supervisor.child import Child
 from paxos_engine.distributed.supervisor.launcher import Launcher
+from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 from tests.distributed.inspection import has_ended
 
@@ -142,6 +146,23 @@ def test_a_node_that_cannot_be_forked_is_an_error(tmp_path, monkeypatch, prelude
             with pytest.raises(OSError, match=problem):
                 nodes.launch("A1", theirs.fileno())
     assert psutil.Process().children() == before
+
+
+@pytest.mark.parametrize(
+    ("machine", "name", "own_seed"),
+    [("shop:Till", "L2", True), ("shop:Till", "A1", False), ("", "L2", False)],
+)
+def test_only_a_leader_of_a_users_machine_needs_a_new_interpreter(
+    tmp_path, no_syncs, machine, name, own_seed
+):
+    cluster = LocalCluster(tmp_path / "c", machine=machine)
+    files = NodeFiles(cluster.spec, NodeStore(cluster.spec, name))
+    nodes = Mock(Launcher, **{"launch.side_effect": InterruptedError})
+    child = Child(cluster.spec, cluster.key, files, False, nodes)
+    with pytest.raises(InterruptedError):
+        child._spawn()
+    child.channel.close()
+    assert nodes.launch.call_args.kwargs == {"own_seed": own_seed}
 
 
 @pytest.mark.slow

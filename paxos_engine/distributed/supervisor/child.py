@@ -392,9 +392,11 @@ class Child:
         self._accept_new_results = False  # nor the results of a later edit
 
     def _spawn(self) -> None:
+        # With one seed, leaders would agree on the order of a set, but only until the next `up`.
+        own_seed = bool(self._spec.machine) and self.name in self._spec.leaders
         self.channel, theirs = Pipe()
         with theirs:
-            self._process = self._launcher.launch(self.name, theirs.fileno())
+            self._process = self._launcher.launch(self.name, theirs.fileno(), own_seed=own_seed)
         launch = node_process.Launch(
             os.fsencode(self._spec.directory),
             self._spec.to_toml(),

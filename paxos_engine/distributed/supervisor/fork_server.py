@@ -31,6 +31,9 @@ NOTICE: Final = struct.Struct("iii")
 
 MAX_NAME_BYTES: Final = 1024
 
+FRESH: Final = "fresh "
+"""Begins the request for a node that must not share the server's hash seed."""
+
 _NODE_SIGNALS: Final = {signal.SIGTERM, signal.SIGINT, signal.SIGHUP}
 """Service managers send these to every process. The server must outlive its nodes' clean exits."""
 
@@ -48,16 +51,17 @@ def main(descriptor: int, *, preload: bool) -> int:
 
     Args:
         descriptor: each request is a node's name, with the descriptor of its channel.
-        preload: if false, each node executes a fresh interpreter.
+        preload: if false, each node executes a fresh interpreter, as it does after `FRESH`.
     """
     mask = signal.pthread_sigmask(signal.SIG_BLOCK, _NODE_SIGNALS)
     if preload:
         _preload()
     with socket.socket(fileno=descriptor) as supervisor:
-        name, channel = _fork_on_request(supervisor)
+        request, channel = _fork_on_request(supervisor)
+    name = request.removeprefix(FRESH)
     signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     command = [sys.executable, "-Pm", NODE_MODULE, name, str(channel)]
-    if not preload:
+    if not preload or request.startswith(FRESH):
         os.set_inheritable(channel, True)
         os.execv(sys.executable, command)
     _set_command_line(command)
@@ -77,7 +81,7 @@ def _preload() -> None:
 
 
 def _fork_on_request(supervisor: socket.socket) -> tuple[str, int]:
-    """Fork nodes and report their exits; return only in a node, with its name and channel."""
+    """Fork nodes and report their exits; return only in a node, with its request and channel."""
     nodes: set[int] = set()
     with _child_exits() as woken, contextlib.suppress(ConnectionError):
         while True:
@@ -85,7 +89,7 @@ def _fork_on_request(supervisor: socket.socket) -> tuple[str, int]:
                 woken.recv(4096)
                 _report_exits(supervisor, nodes)
                 continue
-            name, channels, _, _ = socket.recv_fds(supervisor, MAX_NAME_BYTES, 1)
+            request, channels, _, _ = socket.recv_fds(supervisor, MAX_NAME_BYTES, 1)
             if not channels:
                 break
             try:
@@ -94,7 +98,7 @@ def _fork_on_request(supervisor: socket.socket) -> tuple[str, int]:
                 notice = NOTICE.pack(Notice.FAILED, 0, error.errno)
             else:
                 if pid == 0:
-                    return name.decode(), channels[0]
+                    return request.decode(), channels[0]
                 nodes.add(pid)
                 notice = NOTICE.pack(Notice.STARTED, pid, 0)
             os.close(channels[0])

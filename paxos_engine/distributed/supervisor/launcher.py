@@ -13,7 +13,7 @@ import time
 from typing import Final, NamedTuple
 
 from paxos_engine.distributed.supervisor import fork_server
-from paxos_engine.distributed.supervisor.fork_server import NOTICE, Notice
+from paxos_engine.distributed.supervisor.fork_server import FRESH, NOTICE, Notice
 
 CAN_PRELOAD: Final = sys.platform == "linux"
 """The system libraries of macOS may crash in a forked process, and the user's code may use them."""
@@ -46,14 +46,18 @@ class Launcher:
         self._server: tuple[subprocess.Popen[bytes], socket.socket] | None = None
         self._running: dict[int, LaunchedProcess] = {}
 
-    def launch(self, name: str, channel: int) -> LaunchedProcess:
-        """Start the node `name` with the descriptor `channel`; OSError if that fails."""
+    def launch(self, name: str, channel: int, *, own_seed: bool = False) -> LaunchedProcess:
+        """Start the node `name` with the descriptor `channel`; OSError if that fails.
+
+        With `own_seed`, it gets a new interpreter, and so a hash seed that no other node has.
+        """
         self.poll()
         self._server = self._server or _start_server(self._output)
         _, connection = self._server
         self.wake_server()
+        request = FRESH + name if own_seed else name
         with contextlib.suppress(ConnectionError):  # the missing answer will show it
-            socket.send_fds(connection, [name.encode()], [channel])
+            socket.send_fds(connection, [request.encode()], [channel])
         while (notice := self._receive(ANSWER_SECONDS)) is not None:
             kind, pid, number = notice
             if kind == Notice.FAILED:
