@@ -111,6 +111,28 @@ def test_a_backup_meanwhile_has_the_state_of_the_primary(hosts, tmp_path):
         assert answer(restored, "total") == "5"
 
 
+OTHER_HASH = """
+from paxos_engine.roles.history import log
+log.PREHASH_LENGTH = 1
+"""
+
+
+def test_the_store_answers_although_the_hashes_differ_as_under_two_pythons(tmp_path, monkeypatch):
+    (tmp_path / "sitecustomize.py").write_text(OTHER_HASH)
+    with ExitStack() as stack:
+        first, rest = start_machines(tmp_path, stack, "L1", "L2 A1 C1", acceptors=1, clients=1)
+        first.stop()
+        monkeypatch.setenv("PYTHONPATH", str(tmp_path))
+        first.up()
+        assert answer(rest, "incr n") == "1"
+        rest.wait_until_applied(2)
+        differed_at = rest.status("L1").clock
+        wait_for(lambda: min(rest.status("C1").heard_at.values()) > differed_at)
+        assert answer(rest, "incr n") == "2"
+        status = run("status", rest.directory)
+        assert (status.exit_code, "The cluster can choose" in status.stdout) == (1, True)
+
+
 @contextmanager
 def selling(cluster):
     """Sell without a pause, and yield the results. Any refusal fails the test."""

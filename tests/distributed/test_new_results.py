@@ -55,7 +55,9 @@ def refusal(*command):
     refused = run_process(*command)
     assert refused.returncode == 2
     (line,) = refused.stderr.splitlines()
-    assert re.search(f"Till now gives other results.*order of a set.*{ACCEPT}$", line)
+    assert re.search(
+        f"Till now gives other results.*versions of Python.*order of a set.*{ACCEPT}$", line
+    )
 
 
 def test_up_refuses_an_edit_until_it_is_accepted_and_then_the_next_one(tmp_path):
