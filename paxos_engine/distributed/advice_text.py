@@ -174,15 +174,24 @@ def _discard_results(spec: ClusterSpec, leader: NodeStatus, condition: str) -> S
 
 
 def _discard(spec: ClusterSpec, leaders: Nodes) -> Iterator[Step]:
-    """Yield the steps that give `leaders` the primary's results."""
-    yield Step(f"keep the primary running, and give {_names(leaders)} the same code and settings")
-    for node in leaders:  # before the process ends, or `up` would start it from that disk again
-        yield Step(f"{_on_host(spec, node)}move {_directory(spec, node)}/data/{node.name} away")
-    yield from _then(_replace(spec, leaders))
+    """Yield the steps that give all `leaders` the results of one, which only the user can name."""
+    directories = {_directory(spec, node) for node in leaders}
+    directory = directories.pop() if len(directories) == 1 else "DIR"
     yield Step(
-        "if the results differ again, the state machine is not deterministic: correct it, start"
-        " every up once with --accept-new-results, and follow status again"
+        "choose the leader whose answers your programs have got, and keep it running: that is the"
+        " primary only if there has been no takeover since"
     )
+    yield Step("give each other leader the same code, settings and version of Python")
+    yield Step("if they then agree, you are done")
+    # Before the process ends, or `up` would start it from that disk again.
+    yield Step(f"otherwise, for each other leader NAME, move {directory}/data/NAME away")
+    yield Step("then end the process of each other leader (kill PID)")
+    yield Step("then, on the machine of each, run", f"paxos-tui replace {directory} NAME")
+    if spec.machine:
+        yield Step(
+            "if the results differ again, the state machine is not deterministic: correct it, start"
+            " every up once with --accept-new-results, and follow status again"
+        )
 
 
 def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:

@@ -146,7 +146,8 @@ def _take(
 def _report(saved: Downloaded, where: str, *, without_quorum: bool, as_json: bool) -> str:
     if as_json:
         doubts = {"without_quorum": True, "silent": saved.silent} if without_quorum else {}
-        return json.dumps({"instance": saved.instance, "bytes": saved.size, **doubts})
+        source = {"state_of": saved.state_of} if saved.state_of else {}
+        return json.dumps({"instance": saved.instance, "bytes": saved.size, **doubts, **source})
     lines = [
         f"Wrote the history up to instance {saved.instance} to {where} ({saved.size:,} bytes)."
     ]
@@ -154,6 +155,9 @@ def _report(saved: Downloaded, where: str, *, without_quorum: bool, as_json: boo
         lines.append(NO_QUORUM_NOTE)
     if saved.silent:
         lines.append(f"{' and '.join(saved.silent)} did not answer, and may have more.")
+    if saved.state_of:
+        lines.append(f"The leaders differ, and any state in it is that of {saved.state_of}.")
+        lines.append("If another leader gave the answers, follow status, and back up again.")
     return "\n".join(lines)
 
 

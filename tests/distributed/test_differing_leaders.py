@@ -84,13 +84,20 @@ def test_neither_a_new_client_node_nor_a_takeover_gives_an_answer(hosts):
     assert "C1 refused commands, because the leaders" in rest.log_file.read_text()
 
 
-def test_the_printed_steps_end_the_refusal(hosts, tmp_path):
+@pytest.mark.parametrize("takeover", [False, True])
+def test_the_printed_steps_end_the_refusal(hosts, tmp_path, takeover):
     first, second, rest = hosts
+    if takeover:
+        second.stop()
+        wait_for(lambda: first.status("L1").leading)
+        second.up()
+        rest.wait_until_applied(2)
     assert "looks intact" in mistake("replace", first.directory, "L1")
     advice = json.loads(run("status", rest.directory, "--json").stdout)["advice"]
+    advice = advice.replace("DIR", str(first.directory)).replace("NAME", "L1")
     set_price(first.directory, 5)
     Path(re.search(r"move (\S+) away", advice)[1]).rename(tmp_path / "away")
-    os.kill(int(re.search(r"kill (\d+)", advice)[1]), signal.SIGTERM)
+    os.kill(first.status("L1").pid, signal.SIGTERM)
     wait_for(lambda: not first.status("L1").is_running)
     assert_refused(rest)
     assert run(*shlex.split(re.search(r"paxos-tui (replace [^;]+)", advice)[1])).exit_code == 0
@@ -100,15 +107,44 @@ def test_the_printed_steps_end_the_refusal(hosts, tmp_path):
     assert answer(rest, "total") == "10"
 
 
+def test_a_command_under_way_is_answered_and_a_subscription_goes_on(tmp_path):
+    cluster = LocalCluster(tmp_path / "c", machine="shop:Till", acceptors=1, clients=1)
+    set_price(cluster.directory, "__import__('os').getpid()")
+    with cluster, connect(cluster.directory, TIMEOUT) as connection:
+        subscription = connection.subscribe()
+        (follower,) = {"L1", "L2"} - {cluster.wait_until_ready()}
+        cluster.control(follower, "pause")
+        connection.submit("sell").result(TIMEOUT)
+        cluster.control("A1", "pause")
+        under_way = connection.submit("total")
+        wait_for(under_way.running)
+        cluster.control(follower, "recover")
+        wait_for(lambda: cluster.status("C1").difference)
+        cluster.control("A1", "recover")
+        assert under_way.exception(TIMEOUT) is None
+        assert_refused(cluster)
+        assert [subscription.get(TIMEOUT).value for _ in range(2)] == ["sell", "total"]
+
+
 def test_a_backup_meanwhile_has_the_state_of_the_primary(hosts, tmp_path):
     first, _, rest = hosts
     wait_for(lambda: first.status("L1").kept == 0)
-    assert run("backup", rest.directory, tmp_path / "backup").exit_code == 0
+    taken = run("backup", rest.directory, tmp_path / "backup")
+    assert (taken.exit_code, "that of L2" in taken.stdout) == (0, True)
     set_price(new := tmp_path / "new", 5)
     made = run_process("init", new, "--from", tmp_path / "backup", "--machine", "shop:Till")
     assert made.returncode == 0, made.stderr
     with LocalCluster(new) as restored:
         assert answer(restored, "total") == "5"
+
+
+@pytest.mark.parametrize("flags", [[], ["--without-quorum"]])
+def test_a_backup_says_whose_state_it_takes_after_a_takeover(hosts, tmp_path, flags):
+    first, second, rest = hosts
+    second.stop()
+    wait_for(lambda: first.status("L1").leading)
+    taken = run("backup", rest.directory, tmp_path / "backup", "--json", *flags)
+    assert json.loads(taken.stdout)["state_of"] == "L1"
 
 
 OTHER_HASH = """

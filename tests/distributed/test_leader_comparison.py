@@ -1,11 +1,12 @@
 """A client node refuses commands for as long as it knows that two leaders differ."""
 
-from unittest.mock import Mock
+from unittest.mock import MagicMock, Mock
 
 import pytest
 from msgspec.structs import replace
 
 from paxos_engine import ClusterFailed, NotSent, OutcomeUnknown
+from paxos_engine.distributed.backup import best_leader
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.process import services
 from paxos_engine.distributed.process.leader_comparison import GONE_SECONDS, LeaderComparison
@@ -75,6 +76,20 @@ def test_a_leader_that_is_written_off_counts_only_while_it_could_take_over():
         assert comparison.difference == DIFFERENCE
     comparison.update([PRIMARY], 61 + GONE_SECONDS)
     assert not comparison.difference
+
+
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [
+        ([at("L1", {9: "right"}), replace(PRIMARY, leading=True)], ""),
+        ([OTHER, replace(PRIMARY, leading=True)], "L2"),
+        ([NodeStatus("L1", "crashed"), PRIMARY, NodeStatus("C1", "up", difference="yes")], "L2"),
+    ],
+)
+def test_a_backup_reads_one_leader_only_while_they_differ(monkeypatch, nodes, expected):
+    monkeypatch.setattr(best_leader, "StatusPoller", poller := MagicMock())
+    poller().__enter__().poll.return_value = nodes
+    assert best_leader.choose_state(Mock(), Mock(), ["L1", "L2"]) == expected
 
 
 def test_a_refused_command_is_not_sent_and_the_cluster_has_failed():

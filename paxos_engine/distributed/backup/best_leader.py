@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import time
+from collections.abc import Sequence
 from typing import Final
 
 import zmq
@@ -17,7 +18,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, addresses_text
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.state_hashes import differing_followers
+from paxos_engine.distributed.state_hashes import any_differ, remembered_difference
 from paxos_engine.distributed.status import ROUND_SECONDS, StatusPoller
 from paxos_engine.runtime.config import ConfigError
 
@@ -25,11 +26,14 @@ STRAGGLER_SECONDS: Final = 2.0
 """How long the other leaders get once one has a history, which may end with its process."""
 
 
-def agreeing_leaders(spec: ClusterSpec, key: ClusterKey) -> list[str]:
-    """Return the leaders except those whose state is known to differ from the primary's."""
-    with StatusPoller(spec, key, spec.leaders) as poller:
-        differing = {node.name for node in differing_followers(poller.poll(ROUND_SECONDS))}
-    return [name for name in spec.leaders if name not in differing]
+def choose_state(spec: ClusterSpec, key: ClusterKey, leaders: Sequence[str]) -> str:
+    """Return the one of `leaders` to read, preferably the primary; empty if none differ."""
+    with StatusPoller(spec, key, spec.nodes) as poller:
+        nodes = poller.poll(ROUND_SECONDS)
+    if not (any_differ(nodes) or remembered_difference(nodes)):
+        return ""
+    candidates = [node for node in nodes if node.name in leaders]
+    return max(candidates, key=lambda node: (node.leading, node.applied or 0)).name
 
 
 def ask_leaders(spec: ClusterSpec, key: ClusterKey, timeout: float) -> dict[str, int]:
