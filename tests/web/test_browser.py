@@ -21,6 +21,8 @@ pytestmark = [
 ]
 
 NAME = "Ann <img src=x> =1+1"
+LEAVE_QUESTION = "10 unsaved moves. To save it, press Escape, then S. Leave anyway?"
+
 SMALL = (700, 480)
 
 KEYS = {"Tab": "\t", "Escape": "\x1b", "Backspace": "\x7f", " ": " ", "ArrowUp": "\x1b[A"}
@@ -152,12 +154,12 @@ async def test_the_menu_asks_before_it_discards_the_moves_of_a_lab(tmp_path):
                 await tab.press("1")
                 await tab.expect_page(f"Move {move}:", "#announcer")
             await tab.evaluate(to_course)
-            await tab.expect_page("10 unsaved moves. Leave anyway?")
+            await tab.expect_page(LEAVE_QUESTION)
             await tab.press("Escape")
             await tab.reload()
             await tab.expect_page("Move 10:", "#announcer")
             await tab.evaluate(to_course)
-            await tab.expect_page("10 unsaved moves. Leave anyway?")
+            await tab.expect_page(LEAVE_QUESTION)
             await tab.press("Enter")
             await tab.expect("lesson 1 ")
     assert tab.errors == []

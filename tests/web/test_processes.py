@@ -130,6 +130,7 @@ async def test_q_in_a_dialog_asks_before_it_discards_a_lab(tmp_path):
             console = await ann.connect("view=lab")
             await console.expect("what can happen next")
             await console.press("1" * 10 + "Uq")
-            await console.expect("10 unsaved moves. Quit anyway?")
+            await console.expect("10 unsaved moves. To save it, press Escape, then S.")
+            await console.expect("Quit anyway?")
             await console.press("q")
             assert await console.ending() == Ending.QUIT

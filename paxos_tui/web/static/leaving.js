@@ -13,12 +13,12 @@ document.querySelector("#view")?.append(dialog);
 
 /**
  * Returns whether the visitor wants to leave. Enter says yes and Escape no, as after `q`.
- * @param {string} warning the sentence about the moves, or "" if there is nothing to ask
+ * @param {string} warning the text about the moves, or "" if there is nothing to ask
  * @returns {Promise<boolean>}
  */
 export async function confirmLeaving(warning) {
   if (!warning) return true;
-  dialog.children[0].textContent = `${warning} Leave anyway? In the lab, S saves a branch.`;
+  dialog.children[0].textContent = `${warning} Leave anyway?`;
   dialog.returnValue = "";
   dialog.showModal();
   await new Promise((resolve) => dialog.addEventListener("close", resolve, { once: true }));

@@ -64,8 +64,9 @@ async def make_moves(page, count):
     await see_hint(page, f"Move {count}", "#announcer")
 
 
-async def asks_and_stays(page, moves="1 unsaved move"):
-    await see(page, f"Branch A of the lab has {moves}. Leave anyway?")
+async def asks_and_stays(page, moves="1 unsaved move", keys="Escape"):
+    advice = f"To save it, press {keys}, then S."
+    await see(page, f"Branch A of the lab has {moves}. {advice} Leave anyway?")
     await press(page, "escape")
     await holds(page, f"!{QUESTION} && document.activeElement.closest('#terminal') !== null")
 
@@ -123,7 +124,7 @@ async def test_the_menu_asks_about_a_branch_that_is_not_shown_and_not_saved(site
         await see(page, r"branch B, move 1\b")
         await holds(page, HOLDS_BACK_CLOSING)  # the page hears of a move one frame after the screen
         await click(page, "nav a[href='#course']")
-        await asks_and_stays(page, "3 unsaved moves")
+        await asks_and_stays(page, "3 unsaved moves", "Escape, Tab to choose branch A")
 
 
 async def test_the_manuals_sandbox_lets_a_visitor_leave_a_lab_and_open_the_manual(site, tmp_path):

@@ -72,7 +72,8 @@ async def test_the_lab_and_what_if_begin_at_the_cursor(is_recorded: bool, tmp_pa
         await console.keys("L escape")
         await console.until(lambda: console.cursor_row() == before)
         await console.keys("I")
-        assert "1 unsaved move. Replace the lab?" in console.question_text()
+        advice = "To save it, press Escape, Backspace, then S."
+        assert f"1 unsaved move. {advice} Replace the lab?" in console.question_text()
         await console.keys("enter")
         assert "what if" in console.top()
         assert "accept L1->A1,A2,A3,L2 instance 2" in console.lab.moves[0]

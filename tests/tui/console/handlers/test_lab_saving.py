@@ -20,6 +20,8 @@ from tests.tui.driving import timeline_of
 from tests.tui.lab_driving import open_lab
 from tests.tui.lessons import at_task
 
+ADVICE = "To save it, press Escape, then S."
+
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
@@ -111,7 +113,8 @@ async def asks(console, key):
 @pytest.mark.parametrize("confirmation", ["q", "enter"])
 async def test_q_asks_before_it_discards_one_move(confirmation):
     async with open_lab(lab_with(1)) as console:
-        assert "Branch A of the lab has 1 unsaved move. Quit anyway?" in await asks(console, "q")
+        question = f"Branch A of the lab has 1 unsaved move. {ADVICE} Quit anyway?"
+        assert question in await asks(console, "q")
         await console.close()
         assert await asks(console, "q")
         await console.tap(confirmation)
@@ -137,7 +140,8 @@ async def test_only_the_moves_after_a_save_count_and_those_of_every_branch():
         console.lab.do("fail A2")
         console.timeline.sync()
         assert console.timeline.branch == "B"
-        assert warning() == "Branch A of the lab has 2 unsaved moves."
+        advice = "To save it, press Escape, Tab to choose branch A, then S."
+        assert warning() == f"Branch A of the lab has 2 unsaved moves. {advice}"
 
 
 async def test_moves_that_are_undone_do_not_count():
@@ -154,7 +158,7 @@ async def test_q_waits_for_a_long_move_and_asks_about_it(virtual_time):
         assert console.timeline.is_busy
         await console.press("q")
         await console.until(lambda: isinstance(console.app.screen, ConfirmScreen))
-        assert "1 unsaved move. Quit anyway?" in console.question_text()
+        assert f"1 unsaved move. {ADVICE} Quit anyway?" in console.question_text()
 
 
 @pytest.mark.quick_one_in(3)
@@ -166,7 +170,7 @@ async def test_an_unsolved_lesson_asks_from_the_first_move(before, key, question
     session = at_task("majority")
     async with open_lab(session.timeline) as console:
         await console.keys(f"l {before}")
-        warning = "Your attempt at lesson 2 has 1 unsaved move."
+        warning = f"Your attempt at lesson 2 has 1 unsaved move. {ADVICE}"
         assert f"{warning} {question} anyway?" in await asks(console, key)
         await console.close()
         assert console.timeline is session.timeline
@@ -266,7 +270,7 @@ async def test_escape_asks_before_it_ends_what_if_within_a_lab():
         outer = console.timeline
         await console.keys("I")
         await work(console, 1)
-        assert "1 unsaved move. Leave it for good?" in await asks(console, "escape")
+        assert f"1 unsaved move. {ADVICE} Leave it for good?" in await asks(console, "escape")
         await console.keys("enter")
         assert console.timeline is outer
         assert not await asks(console, "q")
@@ -294,7 +298,7 @@ async def test_q_asks_in_a_dialog_and_escape_returns_to_that(open_dialog, virtua
     async with open_lab(lab_with(10)) as console:
         await open_dialog(console, virtual_time)
         dialog = console.app.screen
-        assert "10 unsaved moves. Quit anyway?" in await asks(console, "q")
+        assert f"10 unsaved moves. {ADVICE} Quit anyway?" in await asks(console, "q")
         await console.press("escape")
         assert console.app.screen is dialog
         assert await asks(console, "q")
