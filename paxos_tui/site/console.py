@@ -6,12 +6,13 @@ import base64
 import math
 import tempfile
 import traceback
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, cast
 
 from paxos_engine import Cluster, ClusterConfig, TraceFile
+from paxos_engine.lab.save import is_built_in
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.scenarios import perform
 from paxos_engine.scenarios.parser import read_scenario
@@ -31,7 +32,7 @@ from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.scenario import ScenarioTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from paxos_tui.web.console import VisitorApp
-from paxos_tui.web.handlers import RemoteProgress, VisitorBranches, VisitorHandlers
+from paxos_tui.web.handlers import RemoteProgress, VisitorBranches, VisitorHandlers, download_name
 from paxos_tui.web.protocol import Download, Start, View
 
 SLOW_RATE: Final = 0.5
@@ -49,7 +50,7 @@ class SiteBranches(VisitorBranches):
     def save(self) -> None:
         """Download the branch, with the recording of its past if it has one."""
         lab = self.timeline.lab.fork()
-        name = f"lab-{self.timeline.branch}.toml"
+        name = download_name(f"lab-{self.timeline.branch}")
         if not lab.has_past:
             super().save()
             return
@@ -214,8 +215,20 @@ def _timeline(opening: Opening) -> Timeline:
     raise ValueError(f"this site has no view called {visible(view, 40)}")
 
 
-def file_timeline(path: Path) -> Timeline:
-    """Return the timeline of a scenario or a recording. Raises ValueError or OSError."""
-    if path.suffix.lower() == ".toml":
-        return ScenarioTimeline(NarratedScenario(perform(read_scenario(path))))
+def file_timeline(paths: Sequence[Path]) -> Timeline:
+    """Return the timeline of a recording or a chain of scenarios. Raises ValueError or OSError."""
+    scenarios = {path: read_scenario(path) for path in paths if path.suffix.lower() == ".toml"}
+    continued = set()
+    for path, scenario in scenarios.items():
+        if (source := scenario.start.source) and not is_built_in(source):
+            if not (path.parent / source).exists():
+                raise ValueError(f"{source} is missing. Choose it together with {path.name}")
+            continued.add(path.parent / source)
+    candidates = list(scenarios) or paths
+    # In a circle, no file is the last. Playing any of them says so.
+    path, *others = [it for it in candidates if it not in continued] or candidates[:1]
+    if others:
+        raise ValueError(f"choose either {path.name} or {others[0].name}")
+    if path in scenarios:
+        return ScenarioTimeline(NarratedScenario(perform(scenarios[path])))
     return RecordedTimeline(TraceFile(path), f"paxos-tui replay {visible(path.name, 40)}")

@@ -19,7 +19,7 @@ class Opening(msgspec.Struct):
     Args:
         view: its name; "counterexample" is the lab for the last verdict.
         argument: the id of a lesson or a scenario, a packed branch, or "".
-        file: the name of the file that the visitor has chosen, or "".
+        files: the names of the chosen files. The next choice changes the working directory.
         statuses: the visitor's results, by lesson id.
         last_lesson: the id of the lesson that they opened last, or "".
         is_guided: whether the live cluster comes with the guide for newcomers.
@@ -28,7 +28,7 @@ class Opening(msgspec.Struct):
 
     view: str
     argument: str = ""
-    file: str = ""
+    files: list[str] = []
     statuses: dict[str, Status] = {}
     last_lesson: str = ""
     is_guided: bool = False

@@ -84,13 +84,14 @@ class Tab:
 
     def _open(self, opening: Opening) -> None:
         timeline = None
-        if opening.file:  # it is read first, so that a wrong one does not end the console
+        if opening.files:  # they are read first, so that a wrong one does not end the console
             with importing():
                 from paxos_tui.site.console import file_timeline
             try:
-                timeline = file_timeline(Path(opening.file))
+                timeline = file_timeline([Path(name).absolute() for name in opening.files])
             except (ValueError, OSError) as error:
-                self.send("unreadable", [visible(str(error), 300), self._app is not None])
+                reason = str(error).replace(f"{Path.cwd()}/", "")  # the worker's own folder
+                self.send("unreadable", [visible(reason, 300), self._app is not None])
                 return
         self._next = opening, timeline
         if self._app is not None:

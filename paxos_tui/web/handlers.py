@@ -24,6 +24,11 @@ from paxos_tui.web.protocol import Answered, ConsoleEvent, Download, Finished, O
 UNREADABLE_LESSON: Final = "This lesson cannot be opened. Tell your lecturer."
 
 
+def download_name(stem: str) -> str:
+    """Add the date and time to `stem`: a browser would rename or replace a file's namesake."""
+    return f"{stem}-{datetime.now():%Y-%m-%d-%H%M%S-%f}"[:-3]  # two may come in one second
+
+
 class RemoteProgress(CourseProgress):
     """A visitor's progress, which the server keeps. `send` passes an event to it."""
 
@@ -84,6 +89,7 @@ class VisitorDisplay(DisplayHandler):
     send: Callable[[ConsoleEvent], None]
 
     def _write_rows(self, name: str, text: str, drawn: str) -> None:
+        name = download_name(name)
         self.send(Download(f"{name}.txt", text))
         self.send(Download(f"{name}.mmd", drawn))
         warning = "Too long for Mermaid: Y saves a range. " if length_warning(drawn) else ""
@@ -92,7 +98,7 @@ class VisitorDisplay(DisplayHandler):
 
     def screenshot(self) -> None:
         """Download the screen as an SVG file."""
-        name = f"paxos-tui_{datetime.now():%Y-%m-%dT%H_%M_%S}.svg"
+        name = download_name("paxos-tui") + ".svg"
         self.send(Download(name, screenshot(self.main.app)))
         self.dialogs.show_status(f"Downloading {name}.")
 
@@ -107,13 +113,14 @@ class VisitorBranches(BranchHandler):
     def save(self) -> None:
         """Download the branch as a scenario."""
         lab = self.timeline.lab.fork()
-        name = f"lab-{self.timeline.branch}.toml"
+        name = download_name(f"lab-{self.timeline.branch}") + ".toml"
 
         def download(exported: tuple[str, str]) -> None:
             text, needed = exported
             self.send(Download(name, text))
             self._note_saved(lab)
-            how = f"It needs {needed} beside it." if needed else self.how_to_open.format(name)
+            needs = f"It needs {needed} beside it, and any files which that one needs."
+            how = needs if needed else self.how_to_open.format(name)
             self.dialogs.show_status(f"Downloading {name}. {how}")
 
         self.run(Job("Saving the branch.", lambda _: lab.export(name)), download)

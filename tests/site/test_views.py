@@ -6,18 +6,22 @@ import base64
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 from contextlib import contextmanager
 from importlib.metadata import packages_distributions
 from importlib.util import find_spec
+from itertools import permutations
 from pathlib import Path
 
 import pytest
 
 from benchmarks.grading.paxos_variants import variant
+from paxos_engine import Lab
 from paxos_engine.grader.source import skeleton
 from paxos_tui.site.build import LEFT_OUT
+from paxos_tui.site.console import file_timeline
 from paxos_tui.site.parts import WHEELS
 from tests.grader.files import REPEATED_PROMISE
 from tests.grader.lazy_files import SHORTCUTS
@@ -113,6 +117,22 @@ def page(tmp_path_factory):
         yield page
 
 
+@pytest.fixture(scope="module")
+def saved(tmp_path_factory):
+    """Return a folder with the chain a, b, c, a fork of a, and two branches that cannot play."""
+    folder = tmp_path_factory.mktemp("saved")
+    Lab().save(folder / "a")
+    for name, source in (("b", "a"), ("c", "b"), ("fork", "a")):
+        lab = Lab.from_scenario(folder / f"{source}.toml")
+        lab.do("run-on")
+        lab.save(folder / name)
+    text = (folder / "b.toml").read_text()
+    (folder / "self.toml").write_text(text.replace("a.toml", "self.toml"))
+    (folder / "past.toml").write_text(text.replace("a.toml", "past.jsonl.zst"))
+    (folder / "past.jsonl.zst").write_text("damaged")
+    return folder
+
+
 @pytest.mark.slow
 def test_the_live_cluster_fails_over_and_its_lab_is_saved_with_a_recording(page, tmp_path):
     assert page.open("live") == "live"
@@ -120,22 +140,66 @@ def test_the_live_cluster_fails_over_and_its_lab_is_saved_with_a_recording(page,
     page.press("p", f"{'L1' if 'L2 is primary' in page.screen else 'L2'} is primary")
     page.press("shello\r", "hello")
     page.see("CHOSEN")
-    page.send("open", {"view": "file", "file": __file__})
+    page.send("open", {"view": "file", "files": [__file__]})
     reason, is_still_open = page.take("unreadable")
     assert (Path(__file__).name in reason, is_still_open) == (True, True)
     page.press("O", "time stands still")
     assert page.take("address") == ""
     page.press("1" * 10, "move 10")
     page.send("keys", "S")
-    for _ in range(2):
-        file = page.take("download")
+    scenario, recording = page.take("download"), page.take("download")
+    for file in (scenario, recording):
         (tmp_path / file["name"]).write_bytes(base64.b64decode(file["text"]))
     page.press("\x1b", "You have left the lab")
     page.press("O", "time stands still")  # without a question, since the moves are downloaded
-    assert page.open("file", file=str(tmp_path / "lab-A.toml")) == ""
+    assert page.open("file", files=[str(tmp_path / scenario["name"])]) == ""
     page.see("A branch from the lab")
-    assert page.open("file", file=str(tmp_path / "lab-A.jsonl.zst")) == ""
-    page.see("replay lab-A.jsonl.zst")
+    assert page.open("file", files=[str(tmp_path / recording["name"])]) == ""
+    page.see(f"replay {recording['name']}")
+
+
+def choose(page, folder, *names):
+    """Ask for files as the page does, whose worker has each choice in a new working directory."""
+    page.send("run", f"import os; os.chdir({str(folder)!r})")
+    page.send("open", {"view": "file", "files": names})
+
+
+@pytest.mark.parametrize(
+    ("names", "reason"),
+    [
+        (["b.toml"], "a.toml is missing. Choose it together with b.toml"),
+        (["a.toml", "c.toml"], "b.toml is missing. Choose it together with c.toml"),
+        (["past.toml"], "past.jsonl.zst is missing. Choose it together with past.toml"),
+        (["a.toml", "b.toml", "fork.toml"], "choose either b.toml or fork.toml"),
+        (["self.toml"], "continue one another without end"),
+        (["past.toml", "past.jsonl.zst"], ": past.jsonl.zst"),
+    ],
+)
+def test_a_refusal_names_the_file_and_no_folder(page, saved, tmp_path, names, reason):
+    for name in names:
+        shutil.copy(saved / name, tmp_path)
+    choose(page, tmp_path, *names)
+    found, _ = page.take("unreadable")
+    assert reason in found
+    assert "/" not in found
+
+
+@pytest.mark.slow
+def test_a_branch_is_continued_and_saved_after_another_choice_was_refused(page, saved, tmp_path):
+    choose(page, saved, "a.toml", "b.toml")
+    page.take("address")
+    (tmp_path / "b.toml").write_text("wrong")
+    choose(page, tmp_path, "b.toml")
+    page.take("unreadable")
+    page.press("\x1b[F", "No invariant was violated")
+    page.press("O", "time stands still")
+    page.send("keys", "S")
+    assert 'from = "b.toml"' in page.take("download")["text"]
+
+
+@pytest.mark.parametrize("names", list(permutations(["a.toml", "b.toml", "c.toml"])))
+def test_the_last_file_of_a_chain_is_opened(saved, names):
+    assert file_timeline([saved / name for name in names]).narrated.scenario.id == "c"
 
 
 @pytest.mark.slow

@@ -81,9 +81,9 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
             await ann.screenshot(tmp_path / "solved.png")
 
             await ann.press("S")
-            await until((downloads / "lab-A.toml").exists)
-            await until((downloads / "lab-A.toml").read_text)
-            assert perform(read_scenario(downloads / "lab-A.toml")).good
+            [saved] = await until(lambda: list(downloads.glob("lab-A-*.toml")))
+            await until(saved.read_text)
+            assert perform(read_scenario(saved)).good
             await ann.reload()
             await ann.expect("Solved!")
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import resource
 import signal
 from functools import partial
@@ -42,9 +43,9 @@ async def test_a_lesson_is_solved_and_no_process_outlives_the_server(tmp_path):
             await console.expect("Solved!")
             await until(lambda: TERMINAL_MODES.encode() in console.raw)
             await console.press("S")
-            await console.expect("Downloading lab-A.toml")
+            await console.expect("Downloading lab-A-")
             messages = dict(console.messages)
-            assert messages["download"]["name"] == "lab-A.toml"
+            assert re.fullmatch(r"lab-A-[\d-]{21}\.toml", messages["download"]["name"])
             assert messages["reading"]["title"].startswith("Lesson 1: ")
             await console.press("\x1b")
             await console.expect("1 of 1 done")

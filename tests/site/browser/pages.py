@@ -77,11 +77,10 @@ async def double_tap(page, selector):
     await page.evaluate(f"document.querySelector({selector!r}).click();" * 2)
 
 
-async def choose(page, path):
+async def choose(page, *paths):
     field = await page.call("Runtime.evaluate", expression="document.querySelector('#files')")
-    await page.call(
-        "DOM.setFileInputFiles", files=[str(path)], objectId=field["result"]["objectId"]
-    )
+    files = [str(path) for path in paths]
+    await page.call("DOM.setFileInputFiles", files=files, objectId=field["result"]["objectId"])
 
 
 async def resize(page, size, zoom=1):

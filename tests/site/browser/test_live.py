@@ -37,7 +37,7 @@ async def test_a_failover_its_lab_and_a_search_that_is_cancelled(site, tmp_path,
         await press(page, "r w O")
         await see(page, "time stands still")
         await press(page, "S")
-        await until(lambda: len(list(tmp_path.glob("lab-A.*[lt]"))) == 2)
+        await until(lambda: len(list(tmp_path.glob("lab-A-*[lt]"))) == 2)
         await press(page, "B r i g h t enter")
         await see(page, "escape: cancel")
         await press(page, "escape")

@@ -102,6 +102,15 @@ async def test_exports_are_downloads_and_no_file_is_written(tmp_path, monkeypatc
     assert os.listdir(tmp_path) == []
 
 
+async def test_each_download_has_a_name_of_its_own_with_the_date_and_time():
+    async with visit("lab") as console:
+        await console.press("S", "y", "P", "S", "y", "P")
+    names = {download.name for download in console.sent}
+    assert len(names) == 8
+    for name in names:
+        assert re.fullmatch(r".+-\d{4}-\d\d-\d\d-\d{6}-\d{3}\.\w+", name)
+
+
 async def test_a_download_counts_as_saved():
     async with visit("lab") as console:
         await console.press(*"1" * 10)
