@@ -19,7 +19,7 @@ from paxos_engine.checks.history import (
     LearnerCheck,
     ReplyOnceCheck,
 )
-from paxos_engine.roles.events import Applied, Crashed, Restarted
+from paxos_engine.roles.events import Applied, Crashed, Restarted, SnapshotMade
 from paxos_engine.roles.values import Batch, Command, commands_of, opening_command
 from tests.checks.histories import QUORUMS, History, cmd, n, rules
 
@@ -107,6 +107,23 @@ def test_two_leaders_that_apply_different_commands_in_one_instance_are_caught() 
 def test_two_leaders_in_different_states_after_one_instance_are_caught() -> None:
     history = History().apply("L1", 1, X).apply("L2", 1, X, state="other")
     assert applying(history) == {SAME_PREFIX}
+
+
+HEART = "\U0001fa77"  # Python 3.11 escapes it in `repr`, and 3.12 does not
+
+
+@pytest.mark.parametrize(("command", "result"), [(cmd(HEART, 1), "ok"), (X, HEART)])
+def test_hashes_that_two_pythons_may_compute_differently_prove_nothing(command, result) -> None:
+    history = History().apply("L1", 1, command, result=result).apply("L1", 2, Y)
+    history.apply("L2", 1, command, "other", result=result).apply("L2", 2, Y, "other")
+    assert not applying(history.emit("L2", SnapshotMade("taken", 2, "other", 10)))
+    assert applying(history.apply("L1", 3, Z).apply("L2", 3, Z, result="no")) == {SAME_PREFIX}
+
+
+def test_hashes_count_before_a_new_character_and_after_an_old_one() -> None:
+    old = cmd("Zürich 東京", 1)
+    history = History().apply("L1", 1, old).apply("L1", 2, cmd(HEART, 2))
+    assert applying(history.apply("L2", 1, old, state="other")) == {SAME_PREFIX}
 
 
 def test_a_command_that_is_applied_in_two_instances_is_caught() -> None:
