@@ -182,9 +182,10 @@ def _discard(spec: ClusterSpec, leaders: Nodes) -> Iterator[Step]:
         " primary only if there has been no takeover since"
     )
     yield Step("give each other leader the same code, settings and version of Python")
-    yield Step("if they then agree, you are done")
+    if not spec.machine:  # a user's would refuse to start, because it has stored its results
+        yield Step("if they then agree, skip the other steps")
     # Before the process ends, or `up` would start it from that disk again.
-    yield Step(f"otherwise, for each other leader NAME, move {directory}/data/NAME away")
+    yield Step(f"for each other leader NAME, move {directory}/data/NAME away")
     yield Step("then end the process of each other leader (kill PID)")
     yield Step("then, on the machine of each, run", f"paxos-tui replace {directory} NAME")
     if spec.machine:
