@@ -11,7 +11,9 @@ from typing import get_args
 import pytest
 
 from docs.tools.reference import DOCS
+from paxos_engine.distributed.backup.download import Downloaded
 from paxos_engine.distributed.risks import Kind
+from paxos_tui.commands import backup
 from tests.distributed.commands import run
 from tests.distributed.harness import LocalCluster
 from tests.recorded_traces import TRACES
@@ -66,7 +68,9 @@ def test_backup(cluster: Path, tmp_path: Path) -> None:
     usual = printed("backup", cluster, tmp_path / "usual")
     rescued = printed("backup", cluster, tmp_path / "rescued", "--without-quorum")
     checked = printed("backup", "--check", tmp_path / "usual")
-    assert {*usual, *rescued, *checked} == documented("backup")
+    of_one_leader = Downloaded(instance=1, size=1, state_of="L1")
+    differing = json.loads(backup._report(of_one_leader, "", without_quorum=False, as_json=True))
+    assert {*usual, *rescued, *checked, *differing} == documented("backup")
 
 
 def test_explain(tmp_path: Path) -> None:
