@@ -218,8 +218,9 @@ def test_commands_that_fail_while_a_close_waits_are_logged(stage, monkeypatch, c
     assert [record[1:] for record in caplog.record_tuples] == [(logging.WARNING, line)]
 
 
-def test_a_block_that_fails_sends_nothing_more(stage):
+def test_a_block_that_closes_without_waiting_sends_nothing_more(stage):
     stage.old.is_ready = False
-    with pytest.raises(TimeoutError), stage.connection:
-        (future := stage.connection.submit("pay")).result(0)
+    with stage.connection:
+        future = stage.connection.submit("pay")
+        stage.connection.close(wait=False)
     assert isinstance(future.exception(0), NotSent)
