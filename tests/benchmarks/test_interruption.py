@@ -4,6 +4,8 @@ import os
 import signal
 from contextlib import suppress
 
+import psutil
+
 from benchmarks.systems import ours, processes
 from paxos_engine import OutcomeUnknown
 from paxos_engine.distributed.spec import Options
@@ -31,7 +33,7 @@ def test_a_connection_closes_at_once(monkeypatch, tmp_path):
     def interrupt():
         with suppress(KeyboardInterrupt), processes.running(Options()) as (_, connection, pid):
             os.kill(pid, signal.SIGINT)
-            wait_for(lambda: not any(link.ready for link in connection._submitter._links))
+            wait_for(lambda: psutil.Process(pid).status() == psutil.STATUS_ZOMBIE)
             future = connection.submit("a")
             raise KeyboardInterrupt
         return future
