@@ -185,16 +185,17 @@ def test_a_refusal_names_the_file_and_no_folder(page, saved, tmp_path, names, re
 
 
 @pytest.mark.slow
-def test_a_branch_is_continued_and_saved_after_another_choice_was_refused(page, saved, tmp_path):
-    choose(page, saved, "a.toml", "b.toml")
-    page.take("address")
-    (tmp_path / "b.toml").write_text("wrong")
-    choose(page, tmp_path, "b.toml")
-    page.take("unreadable")
-    page.press("\x1b[F", "No invariant was violated")
-    page.press("O", "time stands still")
-    page.send("keys", "S")
-    assert 'from = "b.toml"' in page.take("download")["text"]
+def test_a_branch_is_continued_and_saved_after_another_choice_was_refused(saved, tmp_path):
+    with worker(tmp_path) as page:  # the shared one may still send an earlier test's address
+        choose(page, saved, "a.toml", "b.toml")
+        page.take("address")
+        (tmp_path / "b.toml").write_text("wrong")
+        choose(page, tmp_path, "b.toml")
+        page.take("unreadable")
+        page.press("\x1b[F", "No invariant was violated")
+        page.press("O", "time stands still")
+        page.send("keys", "S")
+        assert 'from = "b.toml"' in page.take("download")["text"]
 
 
 @pytest.mark.parametrize("names", list(permutations(["a.toml", "b.toml", "c.toml"])))
