@@ -37,10 +37,7 @@ def needs_dev_extra(module: str) -> pytest.MarkDecorator:
     return pytest.mark.skipif(find_spec(module) is None, reason=reason)
 
 
-if sys.version_info < (3, 15):
-    needs_gevent = needs_dev_extra("gevent")
-else:
-    needs_gevent = pytest.mark.skipif(not find_spec("gevent"), reason="no gevent for Python 3.15")
+needs_gevent = needs_dev_extra("gevent")
 
 
 class Skip(NamedTuple):

@@ -97,14 +97,16 @@ def decode(data: bytes) -> list[NodeInput]:
 
 def _pack_order(order: Order) -> _PackedOrder:
     records = None if order.records is None else [pack(record) for record in order.records]
-    return _PackedOrder(**asdict(order) | {"records": records})
+    fields: dict[str, Any] = asdict(order) | {"records": records}
+    return _PackedOrder(**fields)
 
 
 def _unpack_input(item: Turn | RoleCall | _PackedOrder) -> Input:
     if not isinstance(item, _PackedOrder):
         return item
     records = None if item.records is None else [unpack(body) for body in item.records]
-    return Order(**asdict(item) | {"records": records})
+    fields: dict[str, Any] = asdict(item) | {"records": records}
+    return Order(**fields)
 
 
 def _escaped(item: Any) -> Any:

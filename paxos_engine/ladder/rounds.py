@@ -45,7 +45,7 @@ _Links: TypeAlias = frozenset[tuple[str, str]]
 def topic_of(message: RowMessage) -> Hashable:
     """Return the message's topic: the key that all messages of one round share."""
     body: Any = message.body
-    kind = type(body)
+    kind: type = type(body)
     match body:
         case msg.Promise() | msg.Accepts():
             key: Hashable = (body.number, body.first, body.last)

@@ -303,7 +303,7 @@ def instance_range(first: int, last: int | None) -> str:
 
 
 def _fields(event: ev.Event, about: int | None, body_of: BodyLookup | None) -> dict[str, Any]:
-    fields = asdict(event) | _instance_fields(event) | _worded_fields(event)
+    fields: dict[str, Any] = asdict(event) | _instance_fields(event) | _worded_fields(event)
     if isinstance(event, ev.Sent):
         body = event.body
         fields |= asdict(body) | _instance_fields(body) | {"message": message_name(body)}
