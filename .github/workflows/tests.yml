@@ -36,7 +36,7 @@ jobs:
           cache-dependency-path: constraints.txt
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - name: Provide Chromium's sandbox, and fail without Chromium instead of skipping its test
         if: runner.os == 'Linux'
         run: |

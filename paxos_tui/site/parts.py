@@ -58,9 +58,7 @@ def fetch(folder: Path) -> None:
     if not find_spec("pip"):
         raise BuildError(f"site needs pip. Add it with: {add_pip_command()}")
     if not (shutil.which("npm") and shutil.which("node")):
-        raise BuildError(
-            "site needs Node.js 20 or newer with npm: apt install npm, or see nodejs.org"
-        )
+        raise BuildError("site needs Node.js 26 or newer with npm: see nodejs.org")
     packages = (f"{name}@{version}" for name, version in NPM.items())
     options = ("--ignore-scripts", "--no-package-lock", "--no-audit", "--prefer-offline")
     retries = (

@@ -75,7 +75,7 @@ def test_links_to_the_manual_of_0_6_0_lead_to_the_new_one_after_every_publicatio
 
 
 @pytest.mark.parametrize(
-    ("tools", "reason"), [((), "needs Node.js 20 or newer with npm"), (("npm", "node"), "offline")]
+    ("tools", "reason"), [((), "needs Node.js 26 or newer with npm"), (("npm", "node"), "offline")]
 )
 def test_a_failed_build_says_why_and_leaves_the_old_site(tmp_path, monkeypatch, tools, reason):
     publish(tmp_path / "assets", out := tmp_path / "out", "1")
