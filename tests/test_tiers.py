@@ -96,6 +96,7 @@ class Machine:
             (self._programs / name).symlink_to(shutil.which(name))
         for name in (".ci", "tests/javascript"):
             shutil.copytree(ROOT / name, folder / name)
+        shutil.copy(ROOT / ".python-version", folder)
         (folder / "log").touch()
         (folder / ".venv").mkdir()
         (folder / ".venv/bin").symlink_to(self._programs)
@@ -120,26 +121,33 @@ class Machine:
         return [line for line in lines if line.startswith(f"{program} ")]
 
 
+def python_stub(version):
+    """Return a script that excuses all skips, and passes only the probe for `version`."""
+    return f'case "$*" in -m*|*{version}.*) ;; *) exit 1;; esac'
+
+
 @pytest.fixture
 def machine(tmp_path):
     if not (ROOT / ".ci").is_dir():
         pytest.skip("a source archive has no .ci")
     machine = Machine(tmp_path)
     machine.install(make="", node="", npm="", chromium="", micromamba=CONDA)
-    machine.install(python='test "$1" = -m')  # it judges the skips, and is not the newest
+    machine.install(python=python_stub("3.15"))
     return machine
 
 
-def test_ci_runs_both_tiers_and_then_the_quick_one_on_the_newest_python(machine):
+@pytest.mark.parametrize(("default", "other"), [("3.15", "3.11"), ("3.11", "3.15")])
+def test_ci_runs_both_tiers_and_then_the_quick_one_on_the_other_python(machine, default, other):
+    machine.install(python=python_stub(default))
     done = machine.run(".ci/run")
     calls = [call.split(" ARGS=--skip-log=") for call in machine.calls("make")]
-    quick, slow, newest = (command for command, _ in calls)
+    quick, slow, again = (command for command, _ in calls)
     (log,) = {log for _, log in calls}
     assert machine.calls("python")[-1] == f"python -m tests.skips {log}"
     assert (done.returncode, quick, slow) == (0, "make test", "make test-slow")
-    version = re.fullmatch(r"make test PYTHON=\S*-([\d.]+)/bin/python3 VENV=build/\S+", newest)[1]
-    assert f"python={version}" in machine.calls("micromamba")[0]
-    assert f'"{version}"]' in (ROOT / ".github/workflows/tests.yml").read_text(encoding="utf-8")
+    assert again == f"make test PYTHON=build/python-{other}/bin/python3 VENV=build/venv-{other}"
+    assert f"python={other}" in machine.calls("micromamba")[0]
+    assert f'"{other}"' in (ROOT / ".github/workflows/tests.yml").read_text(encoding="utf-8")
 
 
 def test_ci_asks_for_strict_warnings(machine):
@@ -176,13 +184,13 @@ def test_ci_fails_if_any_step_does(machine, failing):
 
 
 @pytest.mark.parametrize("has_micromamba", [False, True])
-def test_ci_ends_by_saying_that_it_has_no_newest_python(machine, has_micromamba):
+def test_ci_ends_by_saying_which_python_it_lacks(machine, has_micromamba):
     machine.install(micromamba="exit 1")
     if not has_micromamba:
         machine.remove("micromamba")
     done = machine.run(".ci/run")
     assert (done.returncode, len(machine.calls("make"))) == (0, 2)
-    assert done.stdout.splitlines()[-1].startswith("NOT TESTED on Python 3.")
+    assert done.stdout.splitlines()[-1].startswith("NOT TESTED on Python 3.11")
 
 
 @pytest.mark.parametrize("missing", ["chromium", "npm"])
