@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import cProfile
 import re
+import sys
 from functools import cache
 from itertools import count
 from operator import methodcaller
@@ -149,15 +149,24 @@ def test_the_oldest_incidents_share_a_line_that_counts_them_all(monkeypatch, lim
     assert {fold_text(line) for line in opened[1:]} == {"A1 was down for 1.0 s"}
 
 
+def calls_of_a_frame(timeline):
+    """Count on this thread alone. cProfile would add the one that packs checkpoints."""
+    events = []
+    sys.setprofile(lambda frame, event, argument: events.append(event))
+    try:
+        page(timeline, 11)
+        timeline.log.lines()
+    finally:
+        sys.setprofile(None)
+    return events.count("call") + events.count("c_call")
+
+
 @pytest.mark.slow
 def test_a_frame_makes_no_more_calls_after_many_incidents():
     costs = []
     cached = HeadlineCache()
     for timeline in growing(flapping(), 500):
-        with cProfile.Profile() as profile:
-            page(timeline, 11)
-            timeline.log.lines()
-        costs.append(sum(entry.callcount for entry in profile.getstats()))
+        costs.append(calls_of_a_frame(timeline))
         assert cached.read(timeline.view.incidents).incidents == headlines(timeline.view.incidents)
     half = len(costs) // 2
     assert max(costs[-5:]) <= 1.03 * max(costs[half : half + 5])
