@@ -96,7 +96,6 @@ class Machine:
             (self._programs / name).symlink_to(shutil.which(name))
         for name in (".ci", "tests/javascript"):
             shutil.copytree(ROOT / name, folder / name)
-        shutil.copy(ROOT / ".python-version", folder)
         (folder / "log").touch()
         (folder / ".venv").mkdir()
         (folder / ".venv/bin").symlink_to(self._programs)

@@ -21,7 +21,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version-file: .python-version
+          python-version: "3.15"
           cache: pip
           cache-dependency-path: constraints.txt
       - uses: actions/setup-node@v5

@@ -78,7 +78,7 @@ jobs:
           fetch-depth: 0 # the upgrade tests run released commits
       - uses: actions/setup-python@v6
         with:
-          python-version-file: .python-version
+          python-version: "3.15"
           cache: pip
           cache-dependency-path: constraints.txt
       - name: Provide SPIN and network namespaces, without which their tests are skipped
