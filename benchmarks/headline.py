@@ -1,7 +1,5 @@
 """The headline table: figure, reference, ratio and command, as Markdown."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Runs the selected benchmarks, shows progress, and prints each table as soon as it is done."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from contextlib import nullcontext

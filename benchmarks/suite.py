@@ -1,7 +1,5 @@
 """The registry of benchmarks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Final

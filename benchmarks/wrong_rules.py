@@ -3,8 +3,6 @@
 python -m benchmarks.wrong_rules [NAME ...]
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 from collections.abc import Iterator

@@ -35,7 +35,7 @@ class Locks:
         """Run a request once; a repetition gets the first result. This must never raise."""
         try:
             words = json.loads(value)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             words = None
         if not (isinstance(words, list) and words and all(isinstance(w, str) for w in words)):
             return "error: send a JSON list of strings"

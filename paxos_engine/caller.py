@@ -1,7 +1,5 @@
 """Handles what a calling program gives: refuses its mistakes, and expands `~` in paths."""
 
-from __future__ import annotations
-
 import inspect
 import os
 import sys

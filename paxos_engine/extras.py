@@ -1,7 +1,5 @@
 """The command that installs an optional dependency, however the program was installed."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import sys

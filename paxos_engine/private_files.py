@@ -1,7 +1,5 @@
 """Makes files and folders that only their owner can read, for a cluster's values and for marks."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import stat

@@ -1,7 +1,5 @@
 """How long work reports its progress, and how its stages share one bar."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final, TypeAlias, TypeVar
 

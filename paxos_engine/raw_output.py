@@ -1,7 +1,5 @@
 """Raw streams for standard output and standard error, whose reader may be slow or gone."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import select

@@ -1,7 +1,5 @@
 """Recognises what operating systems and file servers put into folders by themselves."""
 
-from __future__ import annotations
-
 import fnmatch
 import re
 from collections.abc import Iterable

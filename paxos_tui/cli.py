@@ -3,8 +3,6 @@
 Textual is imported only when the console opens, so that `run` and `--help` start quickly.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import sys
@@ -173,6 +171,6 @@ def main(runner: Runner = THREADS) -> None:
     except MemoryError as error:
         error.__traceback__ = None  # its frames hold the memory that the message needs
         fail("out of memory")
-    except (click.Abort, KeyboardInterrupt):
+    except click.Abort, KeyboardInterrupt:
         click.echo("paxos-tui: stopped", err=True)
         sys.exit(130)

@@ -1,7 +1,5 @@
 """Holds the engine's log back while the console or a progress bar uses the terminal."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import sys

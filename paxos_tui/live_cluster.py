@@ -1,7 +1,5 @@
 """The console's interfaces to a running cluster, whether it is in this process or attached."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import Protocol
 

@@ -4,8 +4,6 @@ All write to one pipe, which a thread keeps empty. A queue in each node would di
 and would miss what a state machine prints.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import io

@@ -1,7 +1,5 @@
 """Finds the pages of the manual, which are installed with the program."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from importlib import resources
 from importlib.resources.abc import Traversable

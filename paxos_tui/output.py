@@ -1,7 +1,5 @@
 """Standard streams that escape unencodable text, and whose failures keep the exit code right."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

@@ -4,8 +4,6 @@ Values go through `text.visible`, which shows every doubtful character as a code
 its combining marks and joiners, so only control characters are escaped here.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final

@@ -1,7 +1,5 @@
 """Temporary signal handlers that respect `nohup`."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Text for the terminal: escaping of untrusted values, truncation and small formatters."""
 
-from __future__ import annotations
-
 import unicodedata
 from functools import lru_cache
 from typing import Final

@@ -1,7 +1,5 @@
 """What an asyncio program may expect of both a `Cluster` and a `Connection`."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 

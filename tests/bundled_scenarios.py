@@ -1,7 +1,5 @@
 """The bundled scenarios, parsed once, with cached results for read-only tests."""
 
-from __future__ import annotations
-
 from functools import cache
 
 from paxos_engine.scenarios import Performance, perform, shipped_scenarios

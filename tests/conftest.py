@@ -1,7 +1,5 @@
 """Settings for all tests: environment, clock, work budget and Hypothesis profiles."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import os

@@ -1,7 +1,5 @@
 """Helps to test who may read a file."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import stat

@@ -1,7 +1,5 @@
 """Where the source is, and which of its packages may import which."""
 
-from __future__ import annotations
-
 import ast
 from functools import cache
 from pathlib import Path

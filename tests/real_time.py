@@ -1,7 +1,5 @@
 """Keeps tests that are not marked `real_time` from starting anything that runs in real time."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

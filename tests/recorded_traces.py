@@ -1,7 +1,5 @@
 """Where the recorded traces are, which `tests/tui/record_traces.py` writes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 TRACES = Path(__file__).parent / "tui" / "traces"

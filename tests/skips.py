@@ -3,8 +3,6 @@
 As a pytest plugin, this adds `--skip-log=FILE`. `python -m tests.skips FILE` then judges that file.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The files, names and `make` targets in the pages for contributors exist."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """One turn of a node: records are synced before messages are sent, and votes are coalesced."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 import pytest

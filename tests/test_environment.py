@@ -1,7 +1,5 @@
 """The caller's environment reaches neither the tests nor the processes that they start."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

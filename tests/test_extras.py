@@ -1,7 +1,5 @@
 """The advice on installing an extra fits the installation, and needs no checkout."""
 
-from __future__ import annotations
-
 import sys
 import tomllib
 

@@ -1,7 +1,5 @@
 """A file beyond its limit is refused without reading all of it: these files never end."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """What a user saves is synced before it gets its name, where the file system can do that."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

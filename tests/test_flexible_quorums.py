@@ -1,7 +1,5 @@
 """Quorum sizes as options of a cluster, of its data directory and of `explore`."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The package metadata declares only dependencies that are used, in versions that work."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from importlib.metadata import version

@@ -1,7 +1,5 @@
 """The Promela model: its rules, its runner and the results from SPIN."""
 
-from __future__ import annotations
-
 import importlib.util
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """`Node`: the state that each kind of failure loses, and disk errors."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 import pytest

@@ -1,7 +1,5 @@
 """An acceptor defers the rewrite of a backlog of votes, and loses nothing meanwhile."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from functools import partial

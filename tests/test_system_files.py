@@ -1,7 +1,5 @@
 """What systems put into folders is told apart from people's files."""
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

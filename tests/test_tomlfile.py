@@ -1,7 +1,5 @@
 """Every kind of TOML file has the same limits, encodings and hints."""
 
-from __future__ import annotations
-
 import os
 import random
 import tomllib

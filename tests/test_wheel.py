@@ -1,7 +1,5 @@
 """The wheel, installed into a fresh environment outside the checkout, is the whole program."""
 
-from __future__ import annotations
-
 import shutil
 import site
 import subprocess

@@ -1,7 +1,5 @@
 """A test that exceeds its work budget fails, regardless of elapsed time."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Cluster

@@ -1,7 +1,5 @@
 """A pytest plugin that sorts tests into the tiers quick, slow and soak, and selects among them."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 
 import pytest

@@ -1,7 +1,5 @@
 """Variants as users write them, for the tests of the loader, the lab and `explore`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from textwrap import dedent, indent
 

@@ -4,8 +4,6 @@ Time passes only when nothing can run, and then jumps to the next timer. So a te
 course on any machine, and waiting costs nothing. Sockets and files are real.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import selectors

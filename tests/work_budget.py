@@ -1,7 +1,5 @@
 """A per-test budget counted in operations, so that machine speed and load do not matter."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager

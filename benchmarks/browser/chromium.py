@@ -1,7 +1,5 @@
 """Drives headless Chromium through its DevTools protocol."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import os

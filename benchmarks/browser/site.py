@@ -1,7 +1,5 @@
 """The static site in Chromium: its size, its start, how soon a key is painted, and its memory."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import re

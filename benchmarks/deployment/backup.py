@@ -1,7 +1,5 @@
 """A backup of a large state, while commands keep coming."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import time

@@ -3,8 +3,6 @@
 The references are our cluster in one process, PySyncObj as processes, and etcd.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager

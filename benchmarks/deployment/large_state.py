@@ -1,7 +1,5 @@
 """Large states in a cluster of processes: the pause for a snapshot, and the peak memory."""
 
-from __future__ import annotations
-
 import re
 import resource
 import time

@@ -5,8 +5,6 @@ store in a new process. "silent" means that records were lost or changed without
 means that the reading process crashed.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import shutil
 import sqlite3

@@ -1,7 +1,5 @@
 """Append speed of our write-ahead log, compared with raw writes, SQLite and LMDB."""
 
-from __future__ import annotations
-
 import os
 import sqlite3
 import tempfile

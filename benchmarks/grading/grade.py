@@ -1,7 +1,5 @@
 """The time and memory in which `paxos-tui grade` finds a bug, or passes a correct file."""
 
-from __future__ import annotations
-
 import contextlib
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Faulty and correct logs for `paxos-tui grade`, each a small edit of one example."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

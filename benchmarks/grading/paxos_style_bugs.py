@@ -1,7 +1,5 @@
 """Bugs in the files of `paxos_styles/`, whose nodes have too many states to search them all."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from benchmarks.grading.paxos_variants import Edits

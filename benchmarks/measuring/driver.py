@@ -4,8 +4,6 @@ Each reply triggers the next command, so no backlog can build up. That command i
 reply callback; a waiting thread would add thread switches to the measurement.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable

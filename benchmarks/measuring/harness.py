@@ -4,8 +4,6 @@ Absolute figures vary with the machine and its load. Ratios are therefore comput
 round, from samples taken close together, and their median is reported.
 """
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

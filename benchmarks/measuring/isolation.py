@@ -1,7 +1,5 @@
 """Runs each sample in a new process, so that it cannot slow down the next one."""
 
-from __future__ import annotations
-
 import multiprocessing
 from collections.abc import Callable
 from multiprocessing.connection import Connection

@@ -1,7 +1,5 @@
 """The size of a run: quick, usual or long."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final

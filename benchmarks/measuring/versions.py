@@ -3,8 +3,6 @@
 Code that runs on the baseline may use only the released API and commands.
 """
 
-from __future__ import annotations
-
 import compileall
 import shutil
 import subprocess

@@ -5,8 +5,6 @@ sampling thread would be biased towards system calls, which release the GIL. cPr
 down Python code but not system calls.
 """
 
-from __future__ import annotations
-
 import queue
 import signal
 import threading

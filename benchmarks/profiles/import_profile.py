@@ -1,7 +1,5 @@
 """Import time of the console by package, compared with a bare Textual app."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

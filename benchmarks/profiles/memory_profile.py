@@ -1,7 +1,5 @@
 """Memory per uncompacted instance, by the module that allocated it."""
 
-from __future__ import annotations
-
 import gc
 import tracemalloc
 from collections import Counter

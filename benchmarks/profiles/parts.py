@@ -1,7 +1,5 @@
 """Attributes profile samples to parts of the program. Each directory is one part."""
 
-from __future__ import annotations
-
 import linecache
 import re
 from collections.abc import Iterable

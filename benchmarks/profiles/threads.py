@@ -4,8 +4,6 @@ All nodes share the GIL, so a command costs the sum over all threads plus their 
 setting (CPU affinity, switch interval, GC threshold, socket buffers) here before adopting it.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import threading

@@ -1,7 +1,5 @@
 """Throughput when all commands are submitted at once, compared with a closed loop."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -5,8 +5,6 @@ simulated, so the figures are the same on every machine. The reference sends the
 the same links, with timeouts so long that nothing is repeated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from statistics import median

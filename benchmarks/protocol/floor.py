@@ -7,8 +7,6 @@ this is due to the protocol and our code. When coalesced, one datagram counts as
 Run it alone with `python -m benchmarks.protocol.floor`.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 import sys

@@ -6,8 +6,6 @@ and each is compared with the first. The cases without compaction show the memor
 `python -m benchmarks.protocol.growth N` measures the default settings up to N instances.
 """
 
-from __future__ import annotations
-
 import gc
 import itertools
 import sys

@@ -1,7 +1,5 @@
 """Latency of a single command, compared with the floor, PySyncObj and etcd."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

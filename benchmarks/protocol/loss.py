@@ -3,8 +3,6 @@
 Time is simulated, so a seed gives the same figures on every machine.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, TypeAlias
 

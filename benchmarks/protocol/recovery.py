@@ -1,7 +1,5 @@
 """Recovery speed of a node: from its log, from its peers, and from a snapshot."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 import time

@@ -4,8 +4,6 @@ The bare loop does the minimum for a discrete-event simulation: it pops tuples f
 order, with the same message pattern as ours.
 """
 
-from __future__ import annotations
-
 import heapq
 import random
 import time

@@ -1,7 +1,5 @@
 """The cost of a call of `Store`, compared with `submit`, and of listing and watching keys."""
 
-from __future__ import annotations
-
 import statistics
 import time
 from collections.abc import Callable, Iterator, Sized

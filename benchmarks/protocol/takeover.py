@@ -4,8 +4,6 @@ The unit is the heartbeat interval, which limits how fast a failure can be detec
 fails at a random time between two heartbeats.
 """
 
-from __future__ import annotations
-
 import random
 import statistics
 import time

@@ -3,8 +3,6 @@
 A long run sweeps every combination of the parameters, and adds the floor and etcd.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from functools import partial

@@ -4,8 +4,6 @@ The reference is protocol revision 3, as in version 0.7.0, where every timeout r
 The cluster has seen only short commands before, so it has not measured its links.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterator
 from dataclasses import replace

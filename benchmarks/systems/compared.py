@@ -1,7 +1,5 @@
 """The systems and configurations that the latency and throughput benchmarks compare."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any, Final, NamedTuple

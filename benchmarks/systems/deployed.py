@@ -1,7 +1,5 @@
 """A running system of several processes, as the `cluster` benchmark sees it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

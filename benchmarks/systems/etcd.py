@@ -4,8 +4,6 @@ It needs `etcd` on the PATH. Each member is a process and syncs every write. One
 HTTP requests to the leader, with a connection for each outstanding command.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import random
@@ -185,7 +183,7 @@ def _leader(clients: list[str]) -> int:
     while time.monotonic() < end:
         try:
             statuses = [_status(client) for client in clients]
-        except (OSError, ValueError, KeyError):
+        except OSError, ValueError, KeyError:
             statuses = []
         for client, status in zip(clients, statuses, strict=False):
             if status["leader"] == status["header"]["member_id"]:

@@ -1,7 +1,5 @@
 """Runs the workload on our cluster. It uses only the released API, so baselines work too."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Runs the workload on our nodes as processes, started by `paxos-tui init` and `up`."""
 
-from __future__ import annotations
-
 import os
 import random
 import signal

@@ -4,8 +4,6 @@ The replicas either share one process, as our nodes do, or have one each, as in 
 Commands are submitted inside the leader, which is PySyncObj's best case.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import json
 import logging

@@ -3,8 +3,6 @@
 A check that depends on others is timed together with them, and their cost is then subtracted.
 """
 
-from __future__ import annotations
-
 import gc
 import tempfile
 import time

@@ -1,7 +1,5 @@
 """The time to enter the lab from a cluster or a recording, to make a move, and to undo one."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Callable, Iterator

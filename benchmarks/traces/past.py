@@ -1,7 +1,5 @@
 """The CPU overhead of recording a cluster's past, and the time to seek back in it."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """Wall time of `check`, `explain` and `replay --ladder` on a large recording."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from functools import partial

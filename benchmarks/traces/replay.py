@@ -4,8 +4,6 @@ The recording is opened as `paxos-tui replay` does, but without a screen. The re
 same lines with the json module. The "read" row shows how much of indexing is decoding.
 """
 
-from __future__ import annotations
-
 import random
 import statistics
 import tempfile

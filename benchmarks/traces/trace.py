@@ -5,8 +5,6 @@ read in a new process to isolate its memory use. The reference parses the same l
 module. Checking a tenth of the trace shows whether memory grows with its length.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import tempfile

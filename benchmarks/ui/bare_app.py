@@ -1,7 +1,5 @@
 """A minimal Textual application, the reference for the console benchmarks."""
 
-from __future__ import annotations
-
 from textual.app import App, ComposeResult
 from textual.widgets import Footer, Input, Static
 

@@ -1,7 +1,5 @@
 """Counts the commands of a console's load. Its status line gives only the rate that is set."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Start-up time, CPU use and key latency of the console in a pty."""
 
-from __future__ import annotations
-
 import re
 import sys
 import time

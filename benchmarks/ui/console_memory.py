@@ -1,7 +1,5 @@
 """Memory, CPU use and the longest pause of a real console that is left running in a pty."""
 
-from __future__ import annotations
-
 import statistics
 import sys
 import tempfile

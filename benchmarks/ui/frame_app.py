@@ -7,8 +7,6 @@ MODE is "changed" (normal painting), "everything" (repaint all panes in each fra
 with each frame. The figures are written to FILE as JSON.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import json

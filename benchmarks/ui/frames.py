@@ -1,7 +1,5 @@
 """CPU time of the UI thread for a frame and for a table page, on synthetic events."""
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """The time of long moves through a run: a jump far back, and a swipe on a touchpad."""
 
-from __future__ import annotations
-
 import statistics
 from typing import Final
 

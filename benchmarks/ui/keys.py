@@ -1,7 +1,5 @@
 """The time from a key until its effect is on the terminal, for the keys that people press."""
 
-from __future__ import annotations
-
 import random
 import time
 from collections import defaultdict

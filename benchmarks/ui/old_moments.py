@@ -1,7 +1,5 @@
 """The time that a long-running console takes to show, explain and enter moments of any age."""
 
-from __future__ import annotations
-
 import random
 import statistics
 from collections.abc import Sequence

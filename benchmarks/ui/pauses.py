@@ -4,8 +4,6 @@ A pause is a garbage collection, which stops every thread, or one callback of th
 delays the screen. Its CPU time is logged too, because other programs do not inflate that.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import sys

@@ -1,7 +1,5 @@
 """The text that a Textual application has put on a terminal."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What the size of the terminal does to the waits of commands, and to the console's CPU use."""
 
-from __future__ import annotations
-
 import random
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """Runs a program in a pty, sends it keys and reads its output."""
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import fcntl

@@ -8,8 +8,6 @@ expected one. The script needs only the standard library. Without SPIN or a comp
 "skipped" and exits with 0.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import shutil

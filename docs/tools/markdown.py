@@ -1,7 +1,5 @@
 """Markdown for the generators."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterable, Sequence
 

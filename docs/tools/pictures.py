@@ -3,8 +3,6 @@
 The console runs on the tests' virtual clock, so a busy machine takes the same pictures.
 """
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Final

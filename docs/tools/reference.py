@@ -6,8 +6,6 @@ A block names a function of `generators`, which returns its Markdown:
     <!-- end of generated text -->
 """
 
-from __future__ import annotations
-
 import importlib
 import re
 from pathlib import Path

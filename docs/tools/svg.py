@@ -5,8 +5,6 @@ and is visible in the frames that have it. `<use>` would keep the file small too
 builds a copy for each use. Rules and bars are shapes, so that they join up in any font.
 """
 
-from __future__ import annotations
-
 import html
 import re
 from collections import defaultdict

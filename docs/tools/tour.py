@@ -1,7 +1,5 @@
 """The steps of docs/tour.md. `make picture` photographs them, and a test holds the page to them."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final, NamedTuple
 

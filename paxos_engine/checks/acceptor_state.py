@@ -7,8 +7,6 @@ Memory: one row of integers per uncompacted vote, as on the acceptor itself; up 
 `MAX_SUPERSEDED_VOTES` older votes per instance; `PROMISES_KEPT` promises per node.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Iterator
 from typing import Final, NamedTuple, TypeAlias

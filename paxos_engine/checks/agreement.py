@@ -5,8 +5,6 @@ leaders, because a faulty leader would confirm its own mistake. ("Paxos Made Sim
 single value is chosen.)
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable
 from typing import Final, TypeAlias

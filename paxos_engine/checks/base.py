@@ -1,7 +1,5 @@
 """Shared parts of the checks: the base class, fsync tracking, and compact integer sets."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable
 from typing import Any, ClassVar, Final, Generic, NamedTuple, TypeAlias, TypeVar

@@ -1,7 +1,5 @@
 """Groups a leader's `Applied` events, one per command, by instance."""
 
-from __future__ import annotations
-
 from typing import TypeAlias
 
 from paxos_engine.roles.events import Applied, Entry

@@ -4,8 +4,6 @@
 has been.) A true `learned` event does not prove that the leader goes on with that value.
 """
 
-from __future__ import annotations
-
 from paxos_engine.checks.acceptor_state import AcceptorTracker
 from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.checks.base import InvariantCheck, violated

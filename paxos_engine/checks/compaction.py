@@ -5,8 +5,6 @@ unnecessary.) If an acceptor dropped more, a leader might find the chosen values
 on another leader.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.checks.base import Invariant, InvariantCheck, violated

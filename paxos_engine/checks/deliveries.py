@@ -7,8 +7,6 @@ Memory: the recipients of the last one to two `GENERATION_SIZE` messages. For ol
 each sender's highest number is kept, provided that its ids run `L1.1`, `L1.2`, and so on.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Final
 

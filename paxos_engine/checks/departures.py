@@ -3,8 +3,6 @@
 Memory: the first departure from each rule, and the first in each of `MAX_INSTANCES` instances.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from typing import Final
 

@@ -8,8 +8,6 @@ Memory: an `IntSet` of learned instances per node, the unanswered reads, the una
 the last `MAX_PENDING_RESULTS` results.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict, defaultdict
 from collections.abc import Callable, Iterable
 from typing import ClassVar, Final, TypeAlias, TypeVar

@@ -4,8 +4,6 @@
 actually sending the response.)
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.checks.acceptor_state import WIPE, AcceptorTracker, TrackedAcceptor

@@ -3,8 +3,6 @@
 The text is for a reader who knows Paxos but not this program.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The registry of invariants and checks, for the checker, the console and the docs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -3,8 +3,6 @@
 (Michael, Ports, Sharma, Szekeres: "Recovering Shared Objects Without Stable Storage".)
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from dataclasses import dataclass
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@
 remembers the highest-numbered proposal that it has tried to issue.)
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The outcomes by which a user's own Paxos is judged, whatever rules it follows to reach them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker

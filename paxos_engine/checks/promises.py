@@ -4,8 +4,6 @@
 responded to a prepare request having a number greater than n.)
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
 from typing import Final

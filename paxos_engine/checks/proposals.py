@@ -8,8 +8,6 @@ and for lower ones under which it still prepares single instances: each may coun
 Single-instance promises are dropped once the instance is proposed.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Final

@@ -6,8 +6,6 @@ event, so they prove nothing unless the messages and the votes carry that same v
 Memory: an `IntSet` of instances per proposal number, and the proposals whose value is not chosen.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Final
 

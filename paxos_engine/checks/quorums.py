@@ -1,7 +1,5 @@
 """Quorum intersection: the only invariant that depends on the configuration alone."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.checks.base import Invariant, InvariantCheck, violated

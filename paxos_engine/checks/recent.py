@@ -6,8 +6,6 @@ promises are not kept, because the evidence is in how nodes react to them.
 Memory: `KEPT` entries per event type. Promises go earlier, once what they report is compacted.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain

@@ -1,7 +1,5 @@
 """`RecordingChecker`: checks a trace that another program may have written."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Final

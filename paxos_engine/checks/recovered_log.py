@@ -1,7 +1,5 @@
 """What a leader's disk held beyond its applied instances when the trace began."""
 
-from __future__ import annotations
-
 from paxos_engine.checks.base import digest
 from paxos_engine.roles.events import Restarted
 from paxos_engine.roles.values import Value

@@ -5,8 +5,6 @@
 Memory: the replies to unanswered commands.
 """
 
-from __future__ import annotations
-
 from paxos_engine.checks.base import InvariantCheck, violated
 from paxos_engine.checks.results import RIGHT_RESULT
 from paxos_engine.roles.events import Answered, Entry, Sent, Submitted, Violation

@@ -5,8 +5,6 @@ highest-numbered proposal, if any, that it has accepted.) Votes at or above the 
 optional, because they reveal nothing about values chosen under lower numbers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@
 that the acceptor must remember.)
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ gets the output that the state machine generated.)
 Memory: the undelivered results of up to `MAX_PENDING_RESULTS` instances.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Iterable
 from typing import Final

@@ -1,7 +1,5 @@
 """The state of a run that lies outside its nodes, computed from the trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple

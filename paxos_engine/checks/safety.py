@@ -1,7 +1,5 @@
 """`SafetyChecker`: runs all safety checks over one trace."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any, ClassVar, Final, TypeAlias
 

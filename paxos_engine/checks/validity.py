@@ -7,8 +7,6 @@ Memory: an `IntSet` of sequence numbers per client, and the digests of up to `MA
 unanswered commands.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict, defaultdict
 from typing import Final
 

@@ -17,8 +17,6 @@ Memory: grows with the run, which is a short simulated one.
 
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import Any, Final, NamedTuple

@@ -3,8 +3,6 @@
 A packed row takes 48 bytes; a tuple of Python integers takes about five times as much.
 """
 
-from __future__ import annotations
-
 import struct
 from array import array
 from bisect import bisect_left, bisect_right

@@ -5,8 +5,6 @@ batch, for which it holds the GIL while a command waits. So a busy node loop che
 in small slices between its turns, and leaves little to the thread.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """The words for an `Advice`, with commands that can be copied."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections import defaultdict

@@ -4,8 +4,6 @@ ZeroMQ accepts every connection. But the system hands out the lowest free descri
 ones serve as a reserve: a client that gets one is refused, and disconnected soon after.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import select

@@ -1,7 +1,5 @@
 """Finds the states from which a cluster cannot recover, although enough nodes run to choose."""
 
-from __future__ import annotations
-
 from paxos_engine.distributed.advice import Nodes, compaction_point, lacks_history
 from paxos_engine.distributed.spec import ClusterSpec
 

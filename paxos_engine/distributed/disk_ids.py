@@ -8,8 +8,6 @@ the same number: `up --new` cannot tell a first start from a lost disk while it 
 node, and `replace` cannot know of a new disk that only a minority has heard of.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple

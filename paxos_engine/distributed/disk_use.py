@@ -1,7 +1,5 @@
 """How much room a node's data directory takes, has left, and needs."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 from collections.abc import Iterable

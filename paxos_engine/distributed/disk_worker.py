@@ -1,7 +1,5 @@
 """Makes calls to a node's disk on another thread, because they may never return."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import threading

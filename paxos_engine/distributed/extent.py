@@ -1,7 +1,5 @@
 """How much of the history a disk holds, and how much a successor needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec import Struct

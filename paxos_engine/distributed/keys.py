@@ -1,7 +1,5 @@
 """The cluster key: one CURVE key pair that all nodes, consoles and programs share."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import stat
@@ -48,7 +46,7 @@ def load_key(directory: Path) -> ClusterKey:
     try:
         z85.decode(secret)  # libzmq does not report every invalid character
         return ClusterKey(zmq.curve_public(secret), secret)
-    except (ValueError, KeyError, struct.error, zmq.ZMQError):
+    except ValueError, KeyError, struct.error, zmq.ZMQError:
         raise ConfigError(f"{path} holds no key: copy it again from another machine") from None
 
 

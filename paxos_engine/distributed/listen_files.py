@@ -7,8 +7,6 @@ Only `up --listen` makes a node bind another address than its own. Every `Dialer
 address in such a file while something listens on it, so a copied directory still works elsewhere.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 from collections.abc import Mapping

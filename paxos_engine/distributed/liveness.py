@@ -3,8 +3,6 @@
 A connection proves neither, so this goes by what the nodes have received and applied.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Completes the reports of the nodes with what their files in this directory say."""
 
-from __future__ import annotations
-
 import dataclasses
 import time
 from collections.abc import Callable, Collection

@@ -1,7 +1,5 @@
 """The log of `up` and its nodes. Exceptions quote values, which must not control the terminal."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import logging

@@ -1,7 +1,5 @@
 """The files of one node: its WAL, and the state beside it that reveals a lost or outdated WAL."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os
@@ -192,7 +190,7 @@ class NodeStore:
         with storage_errors(self._data_dir):
             try:
                 os.listdir(self._data_dir)  # newer versions of pathlib hide I/O errors
-            except (FileNotFoundError, NotADirectoryError):
+            except FileNotFoundError, NotADirectoryError:
                 return False
             return bool(log_files(self._data_dir))
 

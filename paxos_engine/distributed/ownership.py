@@ -1,7 +1,5 @@
 """Keeps a cluster's files usable by its service's user when root runs a command on them."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -3,8 +3,6 @@
 Each record that matches its checksum is true. What such a log lacks proves nothing.
 """
 
-from __future__ import annotations
-
 import io
 from contextlib import suppress
 from dataclasses import dataclass, field

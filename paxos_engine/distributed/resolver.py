@@ -4,8 +4,6 @@ The dialers of a process share one lookup for each name. A failed lookup costs a
 search domain and IP version, so a name that does not resolve gets an exponential backoff.
 """
 
-from __future__ import annotations
-
 import functools
 import math
 import os

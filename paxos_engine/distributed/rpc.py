@@ -1,7 +1,5 @@
 """Requests and replies as msgpack structs, over DEALER and ROUTER sockets."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import time

@@ -1,7 +1,5 @@
 """The cluster file, cluster.toml: members, addresses, quorums, state machine and options."""
 
-from __future__ import annotations
-
 import json
 import os
 import pkgutil

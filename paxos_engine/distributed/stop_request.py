@@ -1,7 +1,5 @@
 """The request to stop a process, which a second signal makes urgent."""
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Creates every ZeroMQ socket: encrypted with CURVE, open only to the cluster key, and bounded."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import functools

@@ -3,8 +3,6 @@
 A node that is silent here may be down, or only one link may be cut.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Shrinks the failing runs of a campaign, and saves them as recordings."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from concurrent.futures import wait

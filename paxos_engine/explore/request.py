@@ -1,7 +1,5 @@
 """The parameters of a simulation campaign."""
 
-from __future__ import annotations
-
 import shlex
 from dataclasses import dataclass
 

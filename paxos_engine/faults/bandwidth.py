@@ -1,7 +1,5 @@
 """`Bandwidth`: how fast a host can send, and to whom that limit applies."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Final

@@ -8,8 +8,6 @@ and one seed gives one sequence of fates for each link. Datagrams that have left
 not affected by a change of the plan.
 """
 
-from __future__ import annotations
-
 import random
 import threading
 from collections.abc import Callable, Iterable, Sequence

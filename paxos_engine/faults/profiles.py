@@ -1,7 +1,5 @@
 """The fault parameters of a link (delay, loss, duplication, reordering), and their presets."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass, fields, replace
 from typing import Any, Final

@@ -3,8 +3,6 @@
 Events carry the fault plan as a dict, which their readers parse into these rules.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -52,7 +50,7 @@ class FaultRules:
         """Parse the plan in an event. A damaged one has the profile "unknown", and no faults."""
         try:
             recorded = msgspec.convert(plan, _RecordedPlan)
-        except (msgspec.ValidationError, UnicodeError):
+        except msgspec.ValidationError, UnicodeError:
             return cls(recorded_profile="unknown")
         links = {}
         for name, faults in recorded.links.items():

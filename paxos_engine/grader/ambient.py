@@ -3,8 +3,6 @@
 Only the child imports this, since it changes the standard library for the whole process.
 """
 
-from __future__ import annotations
-
 import bdb
 import builtins
 import datetime

@@ -1,7 +1,5 @@
 """Limits a stage by the work that it does. Time would make verdicts depend on the machine."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:

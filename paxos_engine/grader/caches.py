@@ -5,8 +5,6 @@ one. An entry for an object of a node, such as `self`, is part of that node's st
 pure function changes nothing, and a stale one is as stale as it would be in a real process.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Hashable
 from types import FunctionType

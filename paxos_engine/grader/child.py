@@ -5,8 +5,6 @@ watcher, reports where the worker is whenever it reads a byte. When its standard
 happens however the command ends, it kills the worker. They share memory that needs no file.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import marshal

@@ -1,7 +1,5 @@
 """The rules that a report cites as what a correct Paxos does."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import TypeAlias
 

@@ -1,7 +1,5 @@
 """Concrete runs of the user's code: their outcomes, and the test of progress."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

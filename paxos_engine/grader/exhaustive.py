@@ -8,8 +8,6 @@ sent. Three reductions keep the search small:
 - States that differ only in the names of the acceptors count as one.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Python keeps one object for each small integer, so `is` in place of `==` works u
 grow. The limit is 256 up to Python 3.14, and 1,024 from 3.15. The user's code always gets 1,024.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 from types import CodeType

@@ -1,7 +1,5 @@
 """Plays the user's code in the lab."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from paxos_engine.grader.counterexample import Counterexample, Move

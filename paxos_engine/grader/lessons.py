@@ -3,8 +3,6 @@
 Numbers and titles are repeated here, so that a process that grades need not load the course.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from paxos_engine.grader.alone.rules import Rule

@@ -4,8 +4,6 @@ The first fault that `grade` finds shows one level that a file misses, and nothi
 below. So those are searched again, with only the faults that they allow.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from enum import IntEnum

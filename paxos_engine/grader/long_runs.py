@@ -5,8 +5,6 @@ proposer that hears from A1 and A2 does harm if it compares their reports wrongl
 back to the number of the chosen proposal.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable, Sequence
 from typing import Final

@@ -4,8 +4,6 @@ The user's code never sees these types. `interface.py` builds them from the argu
 and `arguments_of` turns them back into plain values.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Any, Final, Literal, NamedTuple, TypeAlias
 

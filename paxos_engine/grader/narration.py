@@ -1,7 +1,5 @@
 """Puts a counterexample into words: each step, and the one step to look at."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple

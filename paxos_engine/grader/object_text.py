@@ -1,7 +1,5 @@
 """The user's objects and exceptions as short text."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import fields, is_dataclass

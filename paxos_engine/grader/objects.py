@@ -1,7 +1,5 @@
 """Copies and compares the user's objects."""
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import io

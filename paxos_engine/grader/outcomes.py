@@ -1,7 +1,5 @@
 """The outcomes that fail a file, and the log against which a leader is judged."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from enum import StrEnum
 

@@ -1,7 +1,5 @@
 """`Program`: the user's code as one memoised step function, computed by a child process."""
 
-from __future__ import annotations
-
 import contextlib
 import marshal
 import os
@@ -299,7 +297,7 @@ class Program:
             status = self._status()
             reason = f"no return after {self._max_seconds:g} seconds"
             failure = "its process does not answer"
-        except (EOFError, OSError):
+        except EOFError, OSError:
             status = self._status(b"!")
             reason = "the code has ended its process"
             failure = "its process has ended"

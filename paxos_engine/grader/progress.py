@@ -1,7 +1,5 @@
 """Tests whether a proposer can learn a value once it has a majority and a perfect network."""
 
-from __future__ import annotations
-
 import random
 from itertools import product
 

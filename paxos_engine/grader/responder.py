@@ -1,7 +1,5 @@
 """Answers the requests of `Program`, in the process that runs the user's code."""
 
-from __future__ import annotations
-
 import os
 import traceback
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Roles of the textbook case that turn the user's steps into the cluster's messages and events."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable
 from typing import ClassVar, Final, NamedTuple, cast

@@ -1,7 +1,5 @@
 """Runs the user's classes as pure steps between numbered states. Only the child imports this."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import sys

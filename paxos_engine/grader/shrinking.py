@@ -1,7 +1,5 @@
 """Shortens a counterexample, and puts its moves into an order that is easy to follow."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Iterable
 from dataclasses import replace
 from itertools import combinations, groupby

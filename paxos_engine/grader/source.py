@@ -1,7 +1,5 @@
 """Reads the user's files as editors save them, finds their lines, and writes the skeleton."""
 
-from __future__ import annotations
-
 import codecs
 import io
 import os
@@ -108,7 +106,7 @@ def decode(data: bytes) -> str:
         return data.decode("utf-16-le" if data[0] else "utf-16-be", "replace")
     try:
         return data.decode(tokenize.detect_encoding(io.BytesIO(data).readline)[0])
-    except (SyntaxError, UnicodeError, LookupError):
+    except SyntaxError, UnicodeError, LookupError:
         return data.decode("cp1252", "replace")  # the code itself is ASCII in any such encoding
 
 

@@ -1,7 +1,5 @@
 """The inputs and outputs of one call into the user's code, for both processes."""
 
-from __future__ import annotations
-
 import math
 import re
 import struct

@@ -5,8 +5,6 @@ finish wherever the first has stopped, and once a vote can be replaced. Either p
 first, since the file decides whose number is higher.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from itertools import product

@@ -1,7 +1,5 @@
 """Reads a recording as journal blocks: some events, and the inputs that caused them."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 from collections.abc import Iterable, Iterator

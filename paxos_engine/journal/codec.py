@@ -5,8 +5,6 @@ several nodes often receive the same messages. Decoding creates only numbers, st
 classes named here, so an untrusted file can be invalid but cannot execute code.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterable, Iterator
 from typing import Any, Final, TypeAlias

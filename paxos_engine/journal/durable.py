@@ -1,7 +1,5 @@
 """Rebuilds a replayed node's WAL, because checkpoints hold only the role's memory."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import chain
 

@@ -1,7 +1,5 @@
 """A non-blocking queue that carries inputs from the node threads to the journal writer."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Random access to a run's past: its entries, cluster view and node states at any point."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import threading

@@ -1,7 +1,5 @@
 """Builds the `Past` of a finished run from its recording."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence

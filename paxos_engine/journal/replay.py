@@ -1,7 +1,5 @@
 """Deterministic replay: regenerates a run's trace entries from checkpoints and inputs."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple, Protocol, TypeAlias

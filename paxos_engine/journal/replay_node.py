@@ -4,8 +4,6 @@ Replay uses the real `Node` class. The inputs include the received datagrams and
 operations.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field

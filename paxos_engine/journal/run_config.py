@@ -1,7 +1,5 @@
 """The run configuration: everything besides the inputs that determines the nodes' behaviour."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, dataclass, fields
 from typing import Any, Final, get_type_hints
 

@@ -1,7 +1,5 @@
 """Limits how often an expensive operation, such as a checkpoint, runs, based on its CPU cost."""
 
-from __future__ import annotations
-
 import time
 
 from paxos_engine.runner import thread_time

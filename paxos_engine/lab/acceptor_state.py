@@ -1,7 +1,5 @@
 """Reads what the acceptors really hold. Events do not show all that a wrong rule does to it."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection

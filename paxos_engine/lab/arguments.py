@@ -1,7 +1,5 @@
 """Checks the arguments with which a program asks for a new lab."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.revisions.selection import CURRENT_REVISION, FIRST_REVISION
 from paxos_engine.scenarios.model import DEFAULT_START, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin

@@ -1,7 +1,5 @@
 """The branches of a lab, and the instances in which they differ."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

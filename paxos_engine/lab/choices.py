@@ -1,7 +1,5 @@
 """Lists the lab's possible moves: deliver held messages, start phase 1, or wait for a timer."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final

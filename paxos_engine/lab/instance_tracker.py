@@ -1,7 +1,5 @@
 """Follows one instance through the events: what each leader has heard, and when it changed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, Literal, TypeAlias
 

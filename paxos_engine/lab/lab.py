@@ -1,7 +1,5 @@
 """`Lab`: a stopped run that advances move by move, with undo and branches."""
 
-from __future__ import annotations
-
 import copy
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Extracts the submissions and faults after the lab's start from a trace, and repeats them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 

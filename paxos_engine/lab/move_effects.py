@@ -1,7 +1,5 @@
 """Tells from a move's events what it has brought about, and in which instance."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -3,8 +3,6 @@
 Any change to a branch renumbers its later messages, so they are matched by their content.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Puts the lab's moves into words, for exports, saved branches and lessons."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.lab.moves import actions_of, parse_line

@@ -1,7 +1,5 @@
 """Makes the moves of a lab in its world, and takes them back by replaying the earlier ones."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 from typing import Final

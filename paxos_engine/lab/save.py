@@ -1,7 +1,5 @@
 """Writes a branch of the lab as a scenario file, with a recording of its past if it needs one."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os
@@ -138,7 +136,7 @@ def _opening(start: Setup) -> tuple[Setup, list[str]] | None:
     try:
         text = read_text_file(Path(start.source), pipes=False)
         scenario = parse_scenario(text, start.source)
-    except (OSError, ScenarioError):
+    except OSError, ScenarioError:
         return None
     if start.at is not None or start.wrong:
         return None
@@ -219,7 +217,7 @@ def suggested_name(origin: Origin, stem: str) -> str:
     try:
         inputs = list(_files_continued(origin))
         path = Path(f"{stem}.toml").absolute()
-    except (LabError, ScenarioError, FileNotFoundError):
+    except LabError, ScenarioError, FileNotFoundError:
         return f"{stem}.toml"  # saving says what is wrong with the files or the working directory
     number = 1
     while any(overwritten_input(it, inputs) for it in (path, path.with_suffix(RECORDING_SUFFIX))):

@@ -1,7 +1,5 @@
 """Break it: searches from a moment of the lab for a violation, then for two chosen values."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ Removing a move changes the ids of later messages, so each candidate is replayed
 (`Lab.replay`). What is kept are the exact moves of that replay.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ between, and undelivered messages may arrive much later. Each branch uses only s
 (Groce et al., "Swarm Testing", 2012). Nothing here knows which rules are in force.
 """
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator

@@ -4,8 +4,6 @@ The comparison is never with the original run. Its messages and timers depended 
 and a real clock, so it would differ even if nothing were lost.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence

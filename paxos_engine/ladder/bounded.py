@@ -1,7 +1,5 @@
 """A dict of limited size, which is much cheaper to copy than an `OrderedDict`."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable
 from typing import TypeVar

@@ -1,7 +1,5 @@
 """Adds the rows for faults: failed nodes, network changes, overflows and missing events."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import replace
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The parts that labels consist of, and the formats for nodes, instances and values."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from enum import IntEnum

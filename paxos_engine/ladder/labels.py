@@ -1,7 +1,5 @@
 """The labels of ladder rows, as text parts with a tone that selects their style."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Final

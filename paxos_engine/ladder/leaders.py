@@ -1,7 +1,5 @@
 """Adds the rows for what leaders do besides sending: elections, snapshots and gaps."""
 
-from __future__ import annotations
-
 from itertools import islice
 
 from paxos_engine.ladder.label_parts import format_nodes

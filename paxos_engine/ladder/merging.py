@@ -1,7 +1,5 @@
 """Merges rounds of one kind into one row when they come faster than people can read."""
 
-from __future__ import annotations
-
 from collections import deque
 from itertools import islice
 from typing import Final

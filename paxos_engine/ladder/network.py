@@ -1,7 +1,5 @@
 """Describes fault plans for the ladder: changes, and the sides of a partition."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence, Set
 from typing import Final
 

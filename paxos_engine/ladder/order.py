@@ -4,8 +4,6 @@ A row collects a round of messages, so it keeps growing after later rows have be
 arrival may be drawn in an earlier row only if nothing below that row has overtaken it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Set
 from typing import Final
 

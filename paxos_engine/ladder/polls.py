@@ -1,7 +1,5 @@
 """Tells the polls of a leader that hears no primary from the requests of one that is behind."""
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import CatchUpReply, CatchUpRequest
 

@@ -1,7 +1,5 @@
 """Tracks which promises a leader has received, and in which rows."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict

@@ -1,7 +1,5 @@
 """Explains a proposed value by what the acceptors reported in phase 1."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict

@@ -1,7 +1,5 @@
 """The labels of promises and votes, which count what the leader has heard and not what was sent."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import Final, NamedTuple

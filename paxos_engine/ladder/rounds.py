@@ -1,7 +1,5 @@
 """Groups messages into rounds, each of which is one row of the ladder."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from functools import lru_cache
 from typing import Any, Final, TypeAlias

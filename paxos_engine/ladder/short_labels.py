@@ -3,8 +3,6 @@
 A full label names the nodes of each such message. A short one counts them: the arrows show who.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from typing import Final, TypeAlias
 

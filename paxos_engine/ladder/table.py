@@ -1,7 +1,5 @@
 """Holds the rows of a ladder, and the state of the run that new rows depend on."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Mapping, Set
 from copy import copy

@@ -1,7 +1,5 @@
 """Running totals of a run. Each row has those at its start, so two rows sum up all between them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 

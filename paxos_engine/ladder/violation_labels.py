@@ -1,7 +1,5 @@
 """The label of a row that marks a violation."""
 
-from __future__ import annotations
-
 from paxos_engine.ladder.label_parts import Brevity, LabelPart
 from paxos_engine.ladder.rows import Row
 from paxos_engine.trace.value_text import split_contents, text_of

@@ -1,7 +1,5 @@
 """Adds a row for the first violation of each invariant, unless another row shows it."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from paxos_engine.ladder.reasons import ProposalReasons

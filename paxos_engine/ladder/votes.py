@@ -1,7 +1,5 @@
 """Counts promises and votes, and marks the rows in which values are chosen."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

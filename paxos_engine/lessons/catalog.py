@@ -1,7 +1,5 @@
 """Finds and reads the lessons of a course: the built-in one, or a lecturer's folder."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Repeats a student's moves under the right rules, and finds the move at which they fail."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import zip_longest

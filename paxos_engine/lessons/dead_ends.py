@@ -1,7 +1,5 @@
 """Proves that a goal can no longer be met, and says why. Without a proof, a task counts as open."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from paxos_engine.checks.agreement import ONE_VALUE

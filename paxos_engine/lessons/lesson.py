@@ -1,7 +1,5 @@
 """A lesson: its labs, its goal, and the check that it can be solved."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from paxos_engine.lab import Lab, LabError

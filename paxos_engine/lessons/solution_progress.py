@@ -1,7 +1,5 @@
 """Finds how much of a lesson's solution is left after a student's moves, by playing the rest."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from paxos_engine.lab import Lab, LabError

@@ -5,8 +5,6 @@ records are durable before its messages are sent. Lazy records, on which no mess
 synced with the others or a little later, and delay nothing.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, Protocol

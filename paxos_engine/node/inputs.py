@@ -4,8 +4,6 @@ Roles are deterministic: the same inputs produce exactly the same events. So the
 complete record of a run. `journal/` stores and replays them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Final, Literal, TypeAlias
 

@@ -4,8 +4,6 @@ A driver (a thread over UDP, or the simulator) supplies messages and the time. T
 for both drivers, which state a crash loses, how the WAL is replayed, and when a node may rejoin.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 from itertools import islice

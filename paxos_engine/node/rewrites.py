@@ -5,8 +5,6 @@ rest every time would take quadratic time, in which they answer no heartbeat. Th
 record is synced first, so the old WAL restores all that a new one would.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.roles.acceptor import PaxosAcceptor

@@ -6,8 +6,6 @@ instance from n on"), paging of promises longer than one datagram, compaction, j
 disk, and bounds checks on incoming numbers.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from typing import Final

@@ -9,8 +9,6 @@ numbered n if and only if it has promised nothing higher than n; and a promise r
 highest-numbered proposal *accepted*, never the highest promised. A refused message changes nothing.
 """
 
-from __future__ import annotations
-
 from enum import Enum
 
 from paxos_engine.roles.messages import Accept, AcceptedReport, Prepare

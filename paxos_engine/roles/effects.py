@@ -6,8 +6,6 @@ it. Sending a promise or a vote before its record is on disk would break agreeme
 message depends on a lazy record, which is written with the next sync, or after a short delay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TypeAlias
 

@@ -8,8 +8,6 @@ people: what code needs to know has a field of its own.
 `make reference` copies the docstrings and the comments on fields to the manual's trace format.
 """
 
-from __future__ import annotations
-
 from typing import Any, ClassVar, Final
 
 from msgspec import Struct

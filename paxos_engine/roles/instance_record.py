@@ -1,7 +1,5 @@
 """All proposals that a leader knows of for one instance, its own and its peers'."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber

@@ -10,8 +10,6 @@ structs, which are created, compared and hashed in C. An immutable object can re
 objects and cannot start a cycle, so the garbage collector skips them (`gc=False`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple, TypeAlias
 

@@ -8,8 +8,6 @@ Promises also carry disk tables, which show whether one came from a replaced dis
 (`new_disks/rejoin.py`).
 """
 
-from __future__ import annotations
-
 import random
 from bisect import bisect_right
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """A primary's phase 2: which value it proposes in which instance."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.assembly.parameters import Parameters
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import GapFound, Prepared, Proposed

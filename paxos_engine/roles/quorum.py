@@ -1,7 +1,5 @@
 """Quorums of acceptors: their sizes, and the check that they intersect."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from functools import lru_cache

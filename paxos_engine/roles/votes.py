@@ -1,7 +1,5 @@
 """An acceptor's votes, in parallel lists: a million objects would stall the garbage collector."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
 from typing import TypeAlias

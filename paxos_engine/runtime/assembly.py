@@ -1,7 +1,5 @@
 """Builds the parts of a cluster, and starts and stops them in order."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import secrets

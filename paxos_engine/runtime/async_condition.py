@@ -1,7 +1,5 @@
 """A condition variable for both threads and asyncio tasks."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 from collections.abc import Callable

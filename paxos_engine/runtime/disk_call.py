@@ -1,7 +1,5 @@
 """Opens and reads a data directory on another thread, because a disk may never answer."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future

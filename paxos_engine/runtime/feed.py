@@ -1,7 +1,5 @@
 """The ways to read a subscription or a watch: `get`, `for` and `async for`."""
 
-from __future__ import annotations
-
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterator

@@ -9,8 +9,6 @@ A primary retransmits after 50 ms, so the faults cannot be timed from another th
 injected from a trace hook, after the event that calls for them and before its messages leave.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

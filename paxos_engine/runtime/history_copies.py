@@ -1,7 +1,5 @@
 """Tracks which leaders hold the history that acceptors have compacted."""
 
-from __future__ import annotations
-
 from paxos_engine.node.node import Node
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.leader import PaxosLeader

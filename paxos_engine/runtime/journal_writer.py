@@ -3,8 +3,6 @@
 The writer has its own thread. Nodes never wait for it: if it lags too far, the journal has a hole.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from functools import partial

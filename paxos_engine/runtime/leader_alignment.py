@@ -4,8 +4,6 @@ Each takes its snapshots at instances of its own. Otherwise one would keep the o
 command, in its snapshot, while another applies that command again.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable
 from typing import Final, NamedTuple

@@ -2,8 +2,6 @@
 
 # ruff: noqa: SLF001 - `Subscription` is public, but only this module may finish one
 
-from __future__ import annotations
-
 import threading
 import time
 import weakref

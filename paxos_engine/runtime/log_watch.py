@@ -4,8 +4,6 @@ A node that fails the check fails like any other, so recordings need no new inpu
 stays, since its memory may be the last copy.
 """
 
-from __future__ import annotations
-
 import logging
 import math
 from typing import Final

@@ -1,7 +1,5 @@
 """Turns a reply whose result the leaders had to cut into an error."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.roles.history.log import MAX_RESULT_BYTES, clipped

@@ -5,8 +5,6 @@ so a loop can serve one node or a whole cluster. Under the GIL threads do not ru
 thread switch costs more than a message.
 """
 
-from __future__ import annotations
-
 import contextlib
 import selectors
 import threading

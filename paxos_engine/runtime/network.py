@@ -1,7 +1,5 @@
 """The network of a running cluster: a socket on this machine for each node."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Sequence
 

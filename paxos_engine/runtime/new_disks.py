@@ -1,7 +1,5 @@
 """Replaces the lost disks of a running cluster, and follows each new one until it is admitted."""
 
-from __future__ import annotations
-
 import logging
 import threading
 from collections.abc import Callable, Mapping

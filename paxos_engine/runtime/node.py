@@ -4,8 +4,6 @@ A turn drains the socket and passes the messages to the node one by one, on the 
 loop (`loop.py`). Other threads post actions and status changes, which wakes the loop.
 """
 
-from __future__ import annotations
-
 import logging
 import threading
 from collections import deque

@@ -1,7 +1,5 @@
 """The trace of a running cluster and its lossless readers: the safety checker and the recorder."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Raises the limit of open files, 256 on macOS, to what a cluster needs."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

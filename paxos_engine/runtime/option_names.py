@@ -1,7 +1,5 @@
 """Rewords advice for a program, which gives arguments where the command line gives flags."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator

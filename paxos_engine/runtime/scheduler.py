@@ -5,8 +5,6 @@ node before the reply would lose that advantage. So the other nodes are deferred
 in progress. They then handle their backlog in one turn, which is cheaper than a turn per message.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

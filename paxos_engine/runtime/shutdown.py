@@ -1,7 +1,5 @@
 """Closes the nodes of a stopped cluster, without waiting for ever for a disk."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Sequence
 from functools import partial

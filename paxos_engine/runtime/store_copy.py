@@ -1,7 +1,5 @@
 """A local copy of some keys of the store, which tells what each item of the history changes."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from paxos_engine.roles.history.machine import KeyValueStore, key_of

@@ -4,8 +4,6 @@ Without `--data-dir`, only one node has a turn at a time. Slow work, such as gar
 runs right after a key has been painted.
 """
 
-from __future__ import annotations
-
 import threading
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Refuses a program's wait for an answer that cannot come."""
 
-from __future__ import annotations
-
 import logging
 import threading
 import time

@@ -1,7 +1,5 @@
 """Tracks the leaders that the user has written off as permanently lost."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterable
 

@@ -1,7 +1,5 @@
 """The actions of scenario steps, and their parser."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass

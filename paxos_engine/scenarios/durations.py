@@ -1,7 +1,5 @@
 """Durations in a scenario: `5`, `5s`, `0.5 seconds`, `200 ms`, `2 min`."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

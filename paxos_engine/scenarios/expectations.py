@@ -1,7 +1,5 @@
 """Checks the trace of a scenario against its expectations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 

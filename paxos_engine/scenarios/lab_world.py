@@ -4,8 +4,6 @@ Between two moves, every message in flight is held and the event queue is empty.
 world behaves exactly like the original.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections import deque
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """Finds the line numbers of keys in a TOML file, which `tomllib` does not report."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections import Counter

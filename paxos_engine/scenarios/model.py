@@ -1,7 +1,5 @@
 """The data model of a scenario: setup, steps, narration and expectations."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

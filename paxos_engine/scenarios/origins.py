@@ -1,7 +1,5 @@
 """The moments at which a lab can begin: the built-in starts, a live run, or a recording."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """A strict parser for scenario files; errors name the file, the line and the fix."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import partial

@@ -8,8 +8,6 @@ Words, kinds and fields are those of `docs/reference/trace-format.md`; `*` stand
 kind.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The result of playing a scenario: its trace, its narration and its verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ The roles are the real ones, on the simulator's virtual clock, so one scenario a
 trace, byte for byte.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Callable, Iterable, Iterator

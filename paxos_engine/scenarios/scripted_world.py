@@ -1,7 +1,5 @@
 """A simulated cluster in which a script can hold, drop, duplicate and redeliver messages."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import Final

@@ -1,7 +1,5 @@
 """The scenarios that ship with the program."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from importlib import resources
 from importlib.resources.abc import Traversable

@@ -1,7 +1,5 @@
 """The textbook case: leaders that compete for one instance, each with a value of its own."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Typed access to the TOML tables of a scenario file, with line numbers in errors."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import Any

@@ -4,8 +4,6 @@ This runs the user's code, so only an explicit request may lead here: never a na
 from a recording, a scenario or a link.
 """
 
-from __future__ import annotations
-
 import hashlib
 import sys
 from dataclasses import fields

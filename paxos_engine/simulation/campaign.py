@@ -5,8 +5,6 @@ Aggregation is independent of order, so the same seeds give the same tally for a
 sizes.
 """
 
-from __future__ import annotations
-
 import gc
 import itertools
 import threading

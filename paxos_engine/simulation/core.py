@@ -4,8 +4,6 @@ If everything heals, a protocol can pass by waiting for that. Here the faults ou
 for ever, as in the liveness mode of TigerBeetle's simulator.
 """
 
-from __future__ import annotations
-
 import itertools
 import random
 from typing import Final

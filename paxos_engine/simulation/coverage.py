@@ -3,8 +3,6 @@
 The counts of many runs give the same sum in any order.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 from functools import partial

@@ -1,7 +1,5 @@
 """Reads the CPU limit that a container or a service has from Linux's control groups."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

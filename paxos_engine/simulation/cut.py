@@ -1,7 +1,5 @@
 """A cut: the complete state of a run between two turns, from which a simulation can continue."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

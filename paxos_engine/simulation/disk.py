@@ -4,8 +4,6 @@ Records are stored as objects. Only to inject corruption is a real WAL image bui
 parsed, so that the production recovery code decides the outcome.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from copy import copy
 

@@ -1,7 +1,5 @@
 """Collects the node inputs of a simulated run, to be stored in its recording."""
 
-from __future__ import annotations
-
 from paxos_engine.journal.codec import compress_block, encode
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.node.inputs import Input

@@ -1,7 +1,5 @@
 """Turns a random plan into a hard test of progress: lasting faults, takeovers, or a burst."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Final

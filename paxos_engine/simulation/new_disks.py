@@ -4,8 +4,6 @@ Random faults almost never leave a leader with the promise of a disk that is the
 (new-disk rule 5), so some runs aim at that.
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Final

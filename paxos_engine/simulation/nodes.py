@@ -1,7 +1,5 @@
 """The nodes of a simulated cluster, and fault injection; the caller decides the timing."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 from collections.abc import Callable, Iterable, Mapping, Sequence

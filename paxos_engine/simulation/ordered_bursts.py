@@ -1,7 +1,5 @@
 """Gives a random plan ordered clients, and bursts of commands that may be chosen too early."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from dataclasses import replace

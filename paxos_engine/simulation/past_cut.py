@@ -1,7 +1,5 @@
 """Rebuilds the state of a live or recorded run at one entry, by replaying its journal."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ A pattern with a scenario id is an ingredient of that scenario. Situations that 
 leases or reconfiguration cannot occur in these runs and are not listed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final
 

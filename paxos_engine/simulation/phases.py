@@ -3,8 +3,6 @@
 The tracker has a global view: it derives chosen values from the votes, including unsynced ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final
 

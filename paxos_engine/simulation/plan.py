@@ -4,8 +4,6 @@ A plan alone determines a run, byte for byte, so it can be stored, rerun in anot
 shrunk.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 

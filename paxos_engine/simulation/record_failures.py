@@ -4,8 +4,6 @@ A trace depends only on its seed, the rules and the command line in its header, 
 reproduces it byte for byte.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 from types import TracebackType

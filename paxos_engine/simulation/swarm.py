@@ -4,8 +4,6 @@
 use all of them.) Most runs also target a situation that rarely arises by chance.
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Final

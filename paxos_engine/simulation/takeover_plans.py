@@ -4,8 +4,6 @@ Most of them hit followers and acceptors, and leave the primary its quorum. Time
 election timeouts, so that they mean the same under every timing.
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Final

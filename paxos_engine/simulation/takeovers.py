@@ -3,8 +3,6 @@
 The judge knows the faults and the trace, and never asks a role whom it takes for the primary.
 """
 
-from __future__ import annotations
-
 import math
 import random
 from collections.abc import Callable

@@ -4,8 +4,6 @@ Faults are injected during the first period (`storm`), then healed. In the secon
 every command must be answered. Safety is checked throughout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from functools import partial

@@ -3,8 +3,6 @@
 The simulator passes messages as objects, so it encodes them only to learn their size.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Pickle names a class by its module, so a variant of the roles would have to be i
 machine, and again after each edit. This module needs cloudpickle, which comes with Dask.
 """
 
-from __future__ import annotations
-
 import contextlib
 import pickle
 import site
@@ -56,7 +54,7 @@ def _run_pickled(task: bytes) -> Any:
 def _pickle_task(task: Callable[[], object]) -> bytes:
     try:
         return _pickle_by_value(task, _user_modules())
-    except (pickle.PicklingError, TypeError):
+    except pickle.PicklingError, TypeError:
         # It uses something like a lock or an open file. The workers may have the module.
         return _pickle_by_value(task, [])
 

@@ -1,7 +1,5 @@
 """The errors of a user's variant, each reported in one line."""
 
-from __future__ import annotations
-
 import traceback
 from pathlib import PurePath
 from typing import Final

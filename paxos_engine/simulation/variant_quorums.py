@@ -4,8 +4,6 @@ A variant may ask for more or fewer answers than the configuration says. Countin
 configuration would then call values chosen that none of its leaders could ever learn.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import fields
 from functools import lru_cache, partial

@@ -4,8 +4,6 @@ A plan always gives the same trace, byte for byte. Randomness comes from one see
 concern, and nothing depends on the wall clock, on hashes or on set order.
 """
 
-from __future__ import annotations
-
 import heapq
 import random
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """Keeps a relative path valid when a user's code calls `os.chdir`."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Checksums of what was written to a file, to notice when another program changes it."""
 
-from __future__ import annotations
-
 import os
 from typing import Final
 from zlib import crc32

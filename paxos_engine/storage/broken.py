@@ -1,7 +1,5 @@
 """A placeholder for an unusable disk, whose reads and writes raise an error."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from paxos_engine.roles.effects import Record

@@ -4,8 +4,6 @@ Every change of a file or of a name goes through a `Device`, so that a test can 
 them, or let any of them fail.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import fcntl

@@ -1,7 +1,5 @@
 """The `Disk` interface to a node's write-ahead log (WAL), and the storage errors."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from pathlib import Path

@@ -7,8 +7,6 @@ The file has a 16-byte slot per node. It is written after each WAL sync but fsyn
 occasionally, so after a power cut it may lag, but is never ahead.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import struct

@@ -1,7 +1,5 @@
 """Finds out what other programs have done to a WAL file that is open as `descriptor`."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final
@@ -44,6 +42,6 @@ def is_log_of(path: Path, cluster: str, node: str) -> bool:
     try:
         with path.open("rb") as file:
             header, _ = read_header(file.read(_MAX_HEADER_BYTES), str(path))
-    except (OSError, StorageError):
+    except OSError, StorageError:
         return False
     return (header.cluster, header.node) == (cluster, node)

@@ -4,8 +4,6 @@ The manifest decides whether the WALs may be recreated, so it has a checksum: co
 make a used cluster look like a new one.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """An in-memory WAL, which survives a node's crash but not the end of the process."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from paxos_engine.roles.effects import Record

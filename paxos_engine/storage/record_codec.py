@@ -4,8 +4,6 @@ This format is deliberately separate from the wire format, so that each can grow
 Later versions must read both, because recordings store datagrams.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import chain
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The files in which nodes have saved their memory, because their logs were not in order."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Makes our own files in an existing directory private. A user's files keep their modes."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

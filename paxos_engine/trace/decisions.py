@@ -1,7 +1,5 @@
 """Detects when a value is chosen by counting durable votes, independently of the learners."""
 
-from __future__ import annotations
-
 import threading
 from bisect import bisect_left, bisect_right
 from collections import OrderedDict, defaultdict, deque

@@ -1,7 +1,5 @@
 """Formats an event as the rest of a sentence whose subject is the event's node."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from itertools import accumulate
 from string import Formatter

@@ -1,7 +1,5 @@
 """How much a trace records."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

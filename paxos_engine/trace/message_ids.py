@@ -1,7 +1,5 @@
 """The ids of our own messages, such as `A1.7`. Those of other programs are opaque."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Milestones: the notable events at which stepping through a trace stops."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.roles import events as ev

@@ -1,7 +1,5 @@
 """Tells whether a promise or a vote has bound an acceptor to a number, which no nack says."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

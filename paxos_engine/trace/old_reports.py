@@ -4,8 +4,6 @@ A leader that was away for minutes gets promises with thousands of votes. Whoeve
 make every later checkpoint several times as large and slow.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The commands that wait for an answer. The status line and the message log time waits by them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The background thread of the checker, the recorder and the journal writer."""
 
-from __future__ import annotations
-
 import logging
 import threading
 from collections.abc import Callable

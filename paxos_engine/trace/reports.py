@@ -1,7 +1,5 @@
 """Reads the votes that a promise reports."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from operator import attrgetter
 

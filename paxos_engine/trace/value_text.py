@@ -1,7 +1,5 @@
 """Short display text for values and instance ranges."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The wording of each kind of violation: in full, for a narrow row, and for the textbook case."""
 
-from __future__ import annotations
-
 import re
 from string import Formatter
 from typing import Final
@@ -193,7 +191,7 @@ def sentence_parts(
             field = fields[name] if name else ""
             shown = counted(int(field), noun) if noun else field
             parts += [(words, False), (shown, name in _VALUE_FIELDS)]
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return [(violation.text, True)]
     return parts
 

@@ -1,7 +1,5 @@
 """English plurals and lists."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 

@@ -5,8 +5,6 @@ there, and the exhaustive search has only one instance, and so no gaps. `lab/tak
 the contended and the ordinary chains, and `short_chains.py` the short ones.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from concurrent.futures import Executor

@@ -1,7 +1,5 @@
 """Turns the trace of a variant's counterexample into lines of text, one for each step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from typing import Final, NamedTuple

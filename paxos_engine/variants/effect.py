@@ -4,8 +4,6 @@ The simulator is deterministic, so the two traces are equal until the variant ac
 they never differ, the searches have only tested the built-in rules.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import Future

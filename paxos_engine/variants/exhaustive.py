@@ -1,7 +1,5 @@
 """Chooses the exhaustive searches for a variant, and tells how much of it they have exercised."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """What the judge of a variant needs from its caller: workers, and a display of progress."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import Protocol

@@ -4,8 +4,6 @@ A timer samples the stack, so a variant that does return runs at full speed. The
 processor time: neither a busy machine nor a stop in a debugger looks like a loop.
 """
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import traceback

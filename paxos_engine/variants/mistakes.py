@@ -1,7 +1,5 @@
 """Finds code in a variant's file that never runs, and about which a verdict would say nothing."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from dataclasses import fields

@@ -1,7 +1,5 @@
 """Folds the steps of a counterexample that repeat."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

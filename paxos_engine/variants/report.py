@@ -1,7 +1,5 @@
 """What is known about a variant, and the verdict that follows from it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Final, NamedTuple

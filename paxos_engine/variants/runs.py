@@ -1,7 +1,5 @@
 """The runs of the searches of a variant, each of which can be played again under any rules."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple, Protocol

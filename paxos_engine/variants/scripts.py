@@ -5,8 +5,6 @@ runs hardly ever hit. A variant may send other messages than a script waits for.
 ends early, which says nothing against the variant: only the outcome so far is judged.
 """
 
-from __future__ import annotations
-
 import traceback
 from collections.abc import Iterator
 from dataclasses import replace

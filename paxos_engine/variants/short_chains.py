@@ -6,8 +6,6 @@ copied once for each quorum. Its cluster makes rare boundaries common. Nothing h
 rules are in force.
 """
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence

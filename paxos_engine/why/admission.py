@@ -1,7 +1,5 @@
 """Explains a new disk: what it waits for, the messages of its admission, and its floor."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from paxos_engine.roles import events as ev

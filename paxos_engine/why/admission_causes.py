@@ -1,7 +1,5 @@
 """Finds what keeps a new disk from being admitted. It needs only the view, for status lines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

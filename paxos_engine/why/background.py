@@ -1,7 +1,5 @@
 """The background of an event: the explanation of its instance, command, takeover or node."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@ Each breach is a group of sentences: the wrong step, its cause and its consequen
 has none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import chain
 from typing import Final, TypeAlias

@@ -1,7 +1,5 @@
 """Explains one node's state in one instance: an acceptor's vote, or a leader's learned value."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -4,8 +4,6 @@ With a data directory, the commands of node C1 carry a new client id in each run
 The program shows both names, so both can be asked about.
 """
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.evidence import Evidence

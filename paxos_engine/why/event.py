@@ -1,7 +1,5 @@
 """Explains an event, a row of the ladder or a move of the lab, and then its background."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

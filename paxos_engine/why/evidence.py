@@ -1,7 +1,5 @@
 """An index of trace entries by instance, node and command, for building explanations."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Detects values that were wrongly learned, applied or reported to a client as chosen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from paxos_engine.roles import events as ev

@@ -1,7 +1,5 @@
 """Words the cause that the record of incidents gives for a pending command, and its remedy."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import Final
 

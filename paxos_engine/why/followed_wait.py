@@ -1,7 +1,5 @@
 """Keeps the explanation of a waiting command true while the run goes on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
 

@@ -1,7 +1,5 @@
 """Short definitions of the terms of the console, the literature and related protocols."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

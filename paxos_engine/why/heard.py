@@ -1,7 +1,5 @@
 """Tells the promises that a leader has heard from those that were only made."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final, NamedTuple, TypeAlias

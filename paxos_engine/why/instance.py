@@ -1,7 +1,5 @@
 """Explains an instance: why its value was chosen, or which votes it still lacks."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Follows single messages: their sending, what the network did, and how the receiver reacted."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final, NamedTuple

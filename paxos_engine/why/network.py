@@ -1,7 +1,5 @@
 """Explains a change of the network: the faults that now apply, and who still has a quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from paxos_engine.faults.profiles import LinkFaults, describe_delay

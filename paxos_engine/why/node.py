@@ -1,7 +1,5 @@
 """Explains a node's role and status, and the state that it would lose in a power cut."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from paxos_engine.roles import events as ev

@@ -1,7 +1,5 @@
 """Drops or rewords the sentences about a wait that stop being true as the run goes on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Counts the answers to the pre-vote of a backup that wants to take over."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from paxos_engine.roles import events as ev

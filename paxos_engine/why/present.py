@@ -1,7 +1,5 @@
 """Builds a view of a running cluster's faults without its trace, which may be switched off."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

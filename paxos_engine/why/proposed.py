@@ -1,7 +1,5 @@
 """Explains a leader's choice of value: forced by a vote reported in phase 1, or free."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any, Final, NamedTuple
 

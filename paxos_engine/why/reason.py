@@ -1,7 +1,5 @@
 """The data types of explanations: templated sentences with their supporting events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Explains log retention: the leaders whose snapshots compaction is waiting for."""
 
-from __future__ import annotations
-
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.retention import awaited_snapshots, retained_instances
 from paxos_engine.why.reason import because

@@ -1,7 +1,5 @@
 """The messages of a row of the ladder, as the row shows them."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from paxos_engine.ladder.rows import NOW, Row, RowMessage

@@ -1,7 +1,5 @@
 """Explains a stretch of instances: who missed what, why, and whether the values are safe."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Explains phase 1 of a takeover, and an acceptor's rejection of a lower number."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator
 from itertools import islice

@@ -1,7 +1,5 @@
 """Explanations when events are missing: the absence of an event then proves nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import wraps
 from typing import ParamSpec

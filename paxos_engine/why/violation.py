@@ -1,7 +1,5 @@
 """Finds the wrong steps that led to a violation."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@ Each detector takes a `WaitContext` and returns a `Cause`, or None if it does no
 are faults come from the record of incidents, and are worded in `fault_causes.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Diagnoses a pending command: the main cause, its evidence and a remedy."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """Selects the sentence templates and definitions that are true for a run."""
 
-from __future__ import annotations
-
 import re
 from string import Template
 from typing import NamedTuple

@@ -4,8 +4,6 @@ A run of commands from one client session takes five fields: the two shared valu
 and three columns. A column can usually be validated in bulk.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import groupby, repeat
 from operator import attrgetter

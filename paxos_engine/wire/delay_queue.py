@@ -1,7 +1,5 @@
 """The datagrams that a fault has delayed, until they are due."""
 
-from __future__ import annotations
-
 import heapq
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Network input is untrusted: types are compared exactly (a bool is not an int), n
 and an invalid field raises `WireError` before any object is built from it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 from typing import Any, Final, TypeAlias

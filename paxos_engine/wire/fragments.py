@@ -4,8 +4,6 @@ Fragments are sent back to back and arrive in order. Losing one loses the datagr
 checked after reassembly.
 """
 
-from __future__ import annotations
-
 import struct
 from typing import Final, NamedTuple, TypeAlias
 

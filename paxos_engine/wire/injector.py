@@ -1,7 +1,5 @@
 """Applies a fault plan to the datagrams of one node, for the pumps of threads and processes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeAlias
 

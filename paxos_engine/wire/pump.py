@@ -6,8 +6,6 @@ fit its buffer. `AdversarialMessagePump` also loses, duplicates, delays and reor
 running cluster always uses that one, so that faults can be switched on at any time.
 """
 
-from __future__ import annotations
-
 import socket
 import sys
 from collections.abc import Callable, Iterable, Mapping

@@ -1,7 +1,5 @@
 """The send path: numbers a node's messages, traces them and packs them into datagrams."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, TypeAlias

@@ -1,7 +1,5 @@
 """The simulator's transport, which passes messages as objects instead of datagrams."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import TypeAlias
 

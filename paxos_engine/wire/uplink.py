@@ -6,8 +6,6 @@ In the simulator, nodes with the same number share one. In a running cluster eac
 because processes cannot share one.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Words a cause of an outage for the chart, from the record of incidents."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView
 from paxos_engine.trace.view.incidents.cause_history import CausePeriod, Share
 from paxos_engine.trace.view.incidents.causes import Mechanism

@@ -1,7 +1,5 @@
 """The intervals of an activity series, stored so that older ones take less memory."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections.abc import Iterator

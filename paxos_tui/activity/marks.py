@@ -1,7 +1,5 @@
 """Turns faults, recoveries and takeovers into the marks of the chart."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine import ClusterView

@@ -1,7 +1,5 @@
 """`ActivitySeries`: a fold over the events of a run that counts answers, waits and faults."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Chooses the time axis of a chart, and takes the values for it from a series."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 from itertools import count

@@ -1,7 +1,5 @@
 """`paxos-tui attach`: opens the console on a cluster of processes."""
 
-from __future__ import annotations
-
 import contextlib
 import shlex
 import sys

@@ -1,7 +1,5 @@
 """`paxos-tui backup`: writes the history of a running cluster of processes to a file."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

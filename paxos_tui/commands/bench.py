@@ -3,8 +3,6 @@
 The benchmarks measure the engine's internals, and are not installed with the program.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import json
 import sys

@@ -1,7 +1,5 @@
 """`paxos-tui check`: checks a recording against every invariant."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`paxos-tui explain`: explains an instance, node, command or event of a recording."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

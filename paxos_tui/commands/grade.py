@@ -1,7 +1,5 @@
 """`paxos-tui grade`: searches the user's own Paxos for bugs, or marks those of a class."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

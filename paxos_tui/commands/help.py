@@ -1,7 +1,5 @@
 """`paxos-tui help`: the pages of the manual, which are installed with the program."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """`paxos-tui init`: writes the files of a cluster whose nodes are processes."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Callable, Iterator

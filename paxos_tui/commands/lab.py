@@ -1,7 +1,5 @@
 """`paxos-tui lab`: opens the lab, where the user delivers each message."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`paxos-tui learn`: opens the course, or lists or checks its lessons."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`paxos-tui play`: plays a scenario in the console, or prints it."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """`paxos-tui replace`: gives nodes new disks while their cluster runs."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 from typing import TYPE_CHECKING

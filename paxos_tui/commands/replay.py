@@ -1,7 +1,5 @@
 """`paxos-tui replay`: opens a recording in the console, or prints it."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """`paxos-tui restart`: restarts nodes of a running cluster, one at a time."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 import time

@@ -1,7 +1,5 @@
 """`paxos-tui run`: submits commands to a new cluster, without a console."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`paxos-tui scenarios`: lists the built-in scenarios."""
 
-from __future__ import annotations
-
 import click
 
 

@@ -1,7 +1,5 @@
 """`paxos-tui serve`: serves the course to browsers, or reports on the class."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

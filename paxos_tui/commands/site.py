@@ -1,7 +1,5 @@
 """`paxos-tui site`: writes the program as a static web site."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

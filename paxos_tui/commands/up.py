@@ -1,7 +1,5 @@
 """`paxos-tui up`: runs this machine's nodes in the foreground."""
 
-from __future__ import annotations
-
 import logging
 import signal
 from pathlib import Path

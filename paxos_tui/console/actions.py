@@ -1,7 +1,5 @@
 """The table of user actions, from which key bindings, footer, palette and help are built."""
 
-from __future__ import annotations
-
 from enum import StrEnum, auto
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Keys that come right after an Escape. A terminal sends Alt and a key in the same way."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.events import Key

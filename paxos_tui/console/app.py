@@ -1,7 +1,5 @@
 """The Textual application: the current timeline, action dispatch and the frame loop."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

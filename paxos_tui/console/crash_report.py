@@ -1,7 +1,5 @@
 """The last resort after a bug or a signal: log the traceback, and save the labs' unsaved moves."""
 
-from __future__ import annotations
-
 import contextlib
 import tempfile
 import time

@@ -1,7 +1,5 @@
 """Status messages, prompts and confirmations."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from typing import Final, TypeVar

@@ -4,8 +4,6 @@ The console submits commands after a frame is painted. Otherwise they would wait
 a larger terminal would show a slower cluster.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import Final

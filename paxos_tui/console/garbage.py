@@ -7,8 +7,6 @@ often, so that there are few of them, and between two keys. Under heavy load tha
 a core, so while the user works with a live cluster they are left to the next full collection.
 """
 
-from __future__ import annotations
-
 import ctypes
 import gc
 import sys

@@ -1,7 +1,5 @@
 """Shares the rows of a tall terminal among the panes. The stylesheet has the usual heights."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 HIGH: Final = 45

@@ -7,8 +7,6 @@ We find that end ourselves, because Textual turns unknown sequences into keys. T
 and the site share this parser.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from enum import Enum, auto

@@ -5,8 +5,6 @@ the focus moves, the layout changes. A later key can overtake any of these. So e
 until the console has finished with all that came before, and no widget has to care about order.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable

@@ -4,8 +4,6 @@ An added key stands for its action's built-in key. So it follows that key into t
 a dialog, and every hint stays true for it.
 """
 
-from __future__ import annotations
-
 import difflib
 import re
 import unicodedata

@@ -1,7 +1,5 @@
 """The actions that exist only in the lab. There they take precedence over those in `actions.py`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_tui.console.actions import Action

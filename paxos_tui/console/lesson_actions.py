@@ -1,7 +1,5 @@
 """The keys of a lesson. Where they apply, they take precedence over those of the lab."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_tui.console.actions import Action

@@ -6,8 +6,6 @@ Node processes may fall behind while the console is idle. So each figure has a l
 that is highest relative to its limit sets the rate.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """An asyncio event loop that stays responsive while sharing the GIL with a busy cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import selectors

@@ -1,7 +1,5 @@
 """Holds back painting until a key has had all its effects, so that they are painted once."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

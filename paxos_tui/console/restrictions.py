@@ -1,7 +1,5 @@
 """Which actions are refused or not introduced yet. Keys, palette, footer and help ask here."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Corrects Rich's SVG export: no fonts from the network, and two cells for a wide character."""
 
-from __future__ import annotations
-
 import html
 import re
 from itertools import groupby

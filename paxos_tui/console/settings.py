@@ -3,8 +3,6 @@
 A mistake never keeps the console from opening: it is listed, and the other settings still apply.
 """
 
-from __future__ import annotations
-
 import errno
 import json
 import os

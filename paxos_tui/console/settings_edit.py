@@ -1,7 +1,5 @@
 """Changes a setting in the text of `settings.toml`, and keeps its comments and layout."""
 
-from __future__ import annotations
-
 import tomlkit
 from tomlkit import TOMLDocument
 from tomlkit.exceptions import TOMLKitError

@@ -1,7 +1,5 @@
 """Clean shutdown of the console on a quit key, a signal, a terminal hang-up or a bug."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import signal

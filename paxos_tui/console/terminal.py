@@ -1,7 +1,5 @@
 """Questions to the terminal, and a forced exit that restores its modes."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import queue
@@ -44,7 +42,7 @@ def is_hung_up(descriptor: int) -> bool:
     try:
         os.get_terminal_size(descriptor)
         termios.tcgetattr(descriptor)
-    except (OSError, termios.error):
+    except OSError, termios.error:
         return True
     return False
 

@@ -1,7 +1,5 @@
 """Writes to a terminal without ever waiting for it."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import select

@@ -4,8 +4,6 @@ A theme is checked completely before Textual sees it, since one bad colour would
 program.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 from importlib import resources

@@ -1,7 +1,5 @@
 """Which panes, columns and keys the console has for a cluster, a recording, a lab or a lesson."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import Enum, auto
 from typing import TYPE_CHECKING, Final, NamedTuple

@@ -1,7 +1,5 @@
 """The working folder, which may be deleted while the console runs, as by `git switch`."""
 
-from __future__ import annotations
-
 import os
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What a student is told below a task: warnings, asides, hints, and the offer to restart."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator
 from typing import Final, NamedTuple

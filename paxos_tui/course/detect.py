@@ -1,7 +1,5 @@
 """Tells a lesson from other runs, without importing the course for those."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from paxos_tui.timeline.timeline import Timeline

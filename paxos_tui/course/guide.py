@@ -1,7 +1,5 @@
 """The keys, signs and words that a lesson lists, each with the feature that introduces it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Final, NamedTuple
 

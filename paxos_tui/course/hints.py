@@ -1,7 +1,5 @@
 """The hints of a task, each with the condition under which it helps in the present position."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 

@@ -1,7 +1,5 @@
 """The text of a lesson: the pages of its introduction, its rule, and the harm that was done."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, Literal, NamedTuple
 

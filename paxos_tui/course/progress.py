@@ -5,8 +5,6 @@ keys and says which lesson each id meant, so that a lesson is recognised in anot
 `bookmarks.json` has the id of the lesson to continue with, by course folder.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import json
@@ -199,7 +197,7 @@ def _read_results(path: Path) -> tuple[_Results, bool]:
     """Return the results in a file, and whether it is damaged. Raises OSError."""
     try:
         text = read_text_file(path, pipes=False)
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return {}, False
     except OSError as error:
         if isinstance(error.__cause__, UnicodeDecodeError):
@@ -209,7 +207,7 @@ def _read_results(path: Path) -> tuple[_Results, bool]:
         raise
     try:
         return msgspec.json.decode(text, type=_Results), False
-    except (ValueError, msgspec.DecodeError):
+    except ValueError, msgspec.DecodeError:
         return _salvage(text), True
 
 

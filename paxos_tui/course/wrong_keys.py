@@ -1,7 +1,5 @@
 """Tells the keys of a task from wrong keys, and its moves from needless ones."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Finds the rows of typed commands, so that the layout can treat each command as one unit."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple, TypeAlias

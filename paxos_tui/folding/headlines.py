@@ -1,7 +1,5 @@
 """Reads the record of incidents for the log, without going through the old ones in every frame."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from operator import attrgetter
 from typing import Final, NamedTuple

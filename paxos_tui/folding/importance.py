@@ -1,7 +1,5 @@
 """How much each row of the ladder matters to the outline of a run."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Lays out a part of a run in a given number of lines."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from itertools import islice, pairwise
 from typing import Final

@@ -1,7 +1,5 @@
 """The lines of an outline: single rows, and the first row of each fold between them."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest

@@ -1,7 +1,5 @@
 """The folded message log: a run's outline as of one moment, with some folds opened."""
 
-from __future__ import annotations
-
 from bisect import insort_left
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Narrows a row to its notable commands, which under load share it with many others."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Classifies commands as notable, such as typed ones, or as part of a load."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left, bisect_right, insort
 from collections import Counter, deque

@@ -1,7 +1,5 @@
 """Makes a row for an incident that no event announces, such as a process that stood still."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

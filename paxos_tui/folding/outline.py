@@ -1,7 +1,5 @@
 """The outline of a run: all its rows but those of the load, with an index of the important ones."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace

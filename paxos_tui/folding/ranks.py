@@ -1,7 +1,5 @@
 """Ranks the rows of a section that belong to no typed command."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import Final
 

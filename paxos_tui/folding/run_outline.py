@@ -1,7 +1,5 @@
 """Builds the outline of a run as it grows, in bounded memory."""
 
-from __future__ import annotations
-
 from bisect import insort_left
 from collections import deque
 from itertools import islice, takewhile

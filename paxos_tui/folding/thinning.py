@@ -1,7 +1,5 @@
 """Permanently folds lines of an outline, to keep its memory bounded."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Sequence
 
 from paxos_tui.folding.command_rows import CommandFinder

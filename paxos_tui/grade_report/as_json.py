@@ -1,7 +1,5 @@
 """The report for one file, as data for JSON."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from typing import Any
 

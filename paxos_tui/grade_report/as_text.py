@@ -1,7 +1,5 @@
 """The report for one file, as text."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator
 from typing import Final

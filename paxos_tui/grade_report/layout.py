@@ -1,7 +1,5 @@
 """Lays out the lines of the grader's reports for the width of the terminal."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """The attributes of a user's node around the step to blame, as text."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator, Sequence
@@ -62,7 +60,7 @@ def _fields(text: str) -> dict[str, str]:
     source = _ENUM.sub(lambda found: "x" * len(found[0].encode()), text)
     try:
         call = ast.parse(source, mode="eval").body
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         return {}
     if not isinstance(call, ast.Call) or call.args:
         return {}

@@ -1,7 +1,5 @@
 """Grades a file, and shows how far the search has come."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """What grading has found in one file, for the reports in text and JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final

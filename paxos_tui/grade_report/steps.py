@@ -1,7 +1,5 @@
 """The steps of a counterexample or a doubt, as a table of text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
 from typing import Final

@@ -1,7 +1,5 @@
 """Suggests rows for a student who has none. A suggestion is only shown, and never gets a mark."""
 
-from __future__ import annotations
-
 import difflib
 from collections import defaultdict
 from collections.abc import Sequence

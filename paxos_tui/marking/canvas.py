@@ -6,8 +6,6 @@ name may begin with one. So team_2_103_9002_mine.py has two readings: the file m
 right. If they do not, the student is marked as a guess, and the gradebook has to confirm it.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Sequence

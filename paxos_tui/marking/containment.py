@@ -1,7 +1,5 @@
 """Keeps a worker's accidents from the rest of the machine. This is no sandbox."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

@@ -1,7 +1,5 @@
 """A CSV file in which some cells can be replaced, while all others stay as they were written."""
 
-from __future__ import annotations
-
 import csv
 import io
 import json

@@ -1,7 +1,5 @@
 """Which top-level names the classes of a solution depend on, found without running the code."""
 
-from __future__ import annotations
-
 import ast
 import symtable
 import warnings
@@ -35,7 +33,7 @@ def _scope_of(statement: ast.stmt) -> symtable.SymbolTable:
     try:
         with warnings.catch_warnings(action="ignore"):
             return symtable.symtable(ast.unparse(statement), "cell", "exec")
-    except (SyntaxError, ValueError, RecursionError):  # such as `await` outside a function
+    except SyntaxError, ValueError, RecursionError:  # such as `await` outside a function
         return symtable.symtable("", "cell", "exec")
 
 

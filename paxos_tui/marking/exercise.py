@@ -1,7 +1,5 @@
 """Which of the two exercises a class is marked for."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field

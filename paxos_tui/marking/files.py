@@ -3,8 +3,6 @@
 An archive is only ever read: nothing here writes a file.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

@@ -4,8 +4,6 @@ Only the cells with marks change. The importers want the header in the first row
 semicolons, so a title and empty rows are dropped, and tabs are replaced.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

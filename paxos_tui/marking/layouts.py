@@ -1,7 +1,5 @@
 """How course systems name the files of a download, and whose they are."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable, Sequence
@@ -102,7 +100,7 @@ def _gradescope_submitters(file: File) -> dict[str, list[_Submitter]]:
         for folder, submission in metadata.items():
             if people := submission.get(":submitters"):
                 submitters[folder] = [_submitter(person) for person in people]
-    except (UnreadableError, yaml.YAMLError, AttributeError, RecursionError):
+    except UnreadableError, yaml.YAMLError, AttributeError, RecursionError:
         raise UnreadableError(f"{GRADESCOPE_METADATA} cannot be read") from None
     return submitters
 

@@ -2,8 +2,6 @@
 
 # ruff: noqa: RUF001, SIM905
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

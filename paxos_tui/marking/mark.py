@@ -1,7 +1,5 @@
 """The result for one student's file."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import msgspec

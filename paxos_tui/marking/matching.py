@@ -7,8 +7,6 @@ Similar names are merely candidates, which the teacher gets to see. A name that 
 equals no other.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import chain

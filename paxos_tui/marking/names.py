@@ -3,8 +3,6 @@
 The changes lose information. So they are applied to the gradebook's names, and never undone.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Turns the code cells of a Jupyter notebook into plain Python."""
 
-from __future__ import annotations
-
 import json
 import re
 import textwrap

@@ -1,7 +1,5 @@
 """What a Python file defines and imports, found without running it."""
 
-from __future__ import annotations
-
 import ast
 import os
 import re
@@ -63,7 +61,7 @@ def parse(source: str) -> ast.Module | None:
     try:
         with warnings.catch_warnings(action="ignore"):
             return ast.parse(source)
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         return None
 
 

@@ -1,7 +1,5 @@
 """Runs one worker process for each solution, a few at a time and each within a time limit."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import json
@@ -42,7 +40,7 @@ _BAD_NAME: Final = frozenset({errno.EEXIST, errno.ENOTDIR, errno.ENAMETOOLONG, e
 
 def mark_all(
     solutions: Sequence[Solution], jobs: int, time_limit: float, effort: int = 1
-) -> Generator[tuple[int, Mark], None, None]:
+) -> Generator[tuple[int, Mark]]:
     """Yield the index and the mark of each solution as it is done. Closing ends all workers."""
     waiting = deque(enumerate(solutions))
     running: dict[_Job, int] = {}

@@ -1,7 +1,5 @@
 """Recognises a download's layout, and tells a folder of students from that of one student."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import islice

@@ -1,7 +1,5 @@
 """One student's result: the best of their solutions."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple

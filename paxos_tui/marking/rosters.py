@@ -1,7 +1,5 @@
 """Finds the students and the assignments in the three kinds of gradebook."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ Jupyter goes on after an error, and has names and libraries that the grader lack
 goes at a time, because a cell may hold both a class and an experiment with it.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tells the solutions in one student's work from helpers, and finds the files that they need."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Whose work a file is, as far as the download says."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -1,7 +1,5 @@
 """Divides a download among its students, and accounts for every file in it."""
 
-from __future__ import annotations
-
 import os
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Works out the marks to enter in a gradebook, and whom the teacher should look at."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """A file or folder that a course system has named."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Lists all that one student has handed in, and reads the code. It runs none of it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace

@@ -3,8 +3,6 @@
 It ends when its standard input closes, which happens however the command ends.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys

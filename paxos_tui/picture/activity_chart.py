@@ -1,7 +1,5 @@
 """Draws the large activity chart, for the console and for `replay --chart`."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final

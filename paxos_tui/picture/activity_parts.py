@@ -1,7 +1,5 @@
 """The time axis, signs and number formats that the activity strip and the large chart share."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 from itertools import accumulate

@@ -1,7 +1,5 @@
 """Draws the activity strip: answers, the longest wait and marks over one time axis."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from typing import Final

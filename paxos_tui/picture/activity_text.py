@@ -1,7 +1,5 @@
 """Says in words what the activity chart shows: the whole run, one interval, or an outage."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import groupby
 from typing import Final

@@ -1,7 +1,5 @@
 """Converts the console's glyphs to ASCII, preserving their widths."""
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Column layout: the position of each node's column, and the width left for labels."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final

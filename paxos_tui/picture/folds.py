@@ -1,7 +1,5 @@
 """Renders the line that stands for folded rows of the message log."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The gap-filling pane of the main screen: the main gaps, what filled them, and why."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final, NamedTuple

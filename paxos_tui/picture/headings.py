@@ -1,7 +1,5 @@
 """The horizontal rule above a pane: its name, and a legend or a count at the right."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """Column headers: each node's name, status, latest heartbeats and proposal number."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import Final

@@ -1,7 +1,5 @@
 """Heartbeat strips: a mark for each beat that a node sent or heard, and for each that it missed."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Iterator

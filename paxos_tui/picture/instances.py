@@ -1,7 +1,5 @@
 """Renders an instance as a row: each node's state, the value and a remark."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The legend: the meanings of glyphs, status labels, notation and column headings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

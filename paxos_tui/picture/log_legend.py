@@ -1,7 +1,5 @@
 """The legend in the heading of the message log."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence, Set
 from typing import Final
 

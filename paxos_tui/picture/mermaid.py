@@ -1,7 +1,5 @@
 """Exports the ladder as a Mermaid sequence diagram."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

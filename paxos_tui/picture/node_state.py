@@ -1,7 +1,5 @@
 """Renders the state of leaders and acceptors in one instance, under their names."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

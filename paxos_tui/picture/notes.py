@@ -1,7 +1,5 @@
 """Attaches narration to ladder rows, for exports."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Mapping, Sequence
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Exports the ladder as plain text."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import chain, islice
 from typing import Final

@@ -1,7 +1,5 @@
 """Finds the words of a filter in the rows and folds of the message log."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

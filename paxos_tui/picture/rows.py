@@ -1,7 +1,5 @@
 """Renders a ladder row: node lifelines, message arrows and the label."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import chain

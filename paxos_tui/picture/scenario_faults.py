@@ -1,7 +1,5 @@
 """Names the faults that a scenario's narration speaks of, and that no column or row shows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from paxos_engine import ClusterView

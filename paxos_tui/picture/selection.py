@@ -1,7 +1,5 @@
 """Selects the rows to export: those of some instances, or of a range of events."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple

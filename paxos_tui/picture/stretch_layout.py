@@ -4,8 +4,6 @@ The result depends only on the view and the room. Time alone does not change the
 rows of notable episodes stay until something new happens.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from itertools import islice, pairwise
 from math import ceil

@@ -1,7 +1,5 @@
 """Renders a stretch of instances as one row: each node's share, the counts and a remark."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine import ClusterView, Value

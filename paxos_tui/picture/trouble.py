@@ -1,7 +1,5 @@
 """Tells the trouble that lasts at the moment shown, which is loud, from that which is over."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from paxos_engine import ClusterView

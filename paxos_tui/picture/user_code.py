@@ -1,7 +1,5 @@
 """The lines of the user's code that have just run in the lab, and the attributes of its nodes."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Heights count rows from the bottom of a plot. A tick is drawn in the middle of i
 label names the value at the height `row + TICK`, and equal steps take a whole number of rows.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from itertools import count

@@ -1,7 +1,5 @@
 """Names the values that compete for one instance, so that no two of them read the same."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from paxos_engine import ClusterView, Value, words

@@ -1,7 +1,5 @@
 """What the console says about the way back after the loss of a disk."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from paxos_engine import ClusterView, NodeView

@@ -1,7 +1,5 @@
 """The addresses of views, which follow the `#` of a link. Anybody may have written one."""
 
-from __future__ import annotations
-
 import base64
 import time
 import zlib
@@ -50,7 +48,7 @@ def linked_lab(packed: str) -> Lab:
     try:
         data = inflater.decompress(base64.urlsafe_b64decode(f"{packed}=="), MAX_FILE_BYTES + 1)
         text = data.decode() if inflater.eof else None
-    except (ValueError, zlib.error):
+    except ValueError, zlib.error:
         data = b""
         text = None
     if len(data) > MAX_FILE_BYTES:

@@ -4,8 +4,6 @@ The program's folder is named after its content. So a browser cannot mix the fil
 and replacing one file publishes a new one.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -1,7 +1,5 @@
 """The console of the site, and the views with which it can open."""
 
-from __future__ import annotations
-
 import base64
 import math
 import tempfile

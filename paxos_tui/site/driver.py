@@ -1,7 +1,5 @@
 """The driver of a console whose terminal is on a page."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable
 from typing import Any

@@ -1,7 +1,5 @@
 """Grades a file in this worker. The page ends the worker if the user's code does not return."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path

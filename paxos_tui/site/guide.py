@@ -1,7 +1,5 @@
 """Three steps for a newcomer: see a value chosen, fail the primary, and see the history go on."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

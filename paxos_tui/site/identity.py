@@ -1,7 +1,5 @@
 """The id by which a browser knows a site again at another path: see `static/storage.js`."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import secrets

@@ -1,7 +1,5 @@
 """The message log as plain lines, for "Show as text"."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.ladder.labels import row_label

@@ -1,7 +1,5 @@
 """What the page and its worker tell each other: JSON arrays of a kind and its content."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TypeAlias
 

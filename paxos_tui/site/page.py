@@ -1,7 +1,5 @@
 """Fills in `index.html` with what it needs before any other file has arrived."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

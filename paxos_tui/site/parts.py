@@ -1,7 +1,5 @@
 """The parts that a site takes from npm and PyPI, at pinned versions, and their licences."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """A runner in real time that has only the event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import sys

@@ -1,7 +1,5 @@
 """Datagram sockets and a selector in memory: as much of them as the nodes use."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from selectors import SelectorKey

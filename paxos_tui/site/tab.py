@@ -3,8 +3,6 @@
 # The console and the grader take seconds to import, and a worker may need only one of them.
 # ruff: noqa: PLC0415
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import json

@@ -3,8 +3,6 @@
 An installed program has neither its `pyproject.toml` nor a build backend.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import zipfile

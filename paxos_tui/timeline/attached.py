@@ -1,7 +1,5 @@
 """The timeline of a cluster of processes that the console is attached to."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.trace.view.reachability import smallest_quorum

@@ -4,8 +4,6 @@ A checker cannot wait in the middle of an entry, so it is told that there is no 
 holds that entry back until the search ends. If there is an error after all, it gets a new checker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import Future
 from copy import copy, deepcopy

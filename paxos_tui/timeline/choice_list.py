@@ -1,7 +1,5 @@
 """The list of the lab's possible next moves, and the selection in it."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from typing import TYPE_CHECKING
 

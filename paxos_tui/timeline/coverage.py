@@ -1,7 +1,5 @@
 """Says which part of a run a filter or an export covers, when not all rows are in memory."""
 
-from __future__ import annotations
-
 from paxos_tui.timeline.timeline import Timeline
 
 

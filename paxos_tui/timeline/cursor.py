@@ -4,8 +4,6 @@ The cursor depends on neither the UI nor a clock. It never moves past the index,
 verdict is known for every position.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Finds the row of the message log that shows an event. Later rows may have begun by then."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """A cache of instances that the views of a run have evicted, and that were read again."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from typing import Final, NamedTuple

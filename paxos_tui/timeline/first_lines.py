@@ -1,7 +1,5 @@
 """The first line about each instance of a run, at about ten bytes an instance."""
 
-from __future__ import annotations
-
 from array import array
 from typing import Final
 

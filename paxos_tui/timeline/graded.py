@@ -1,7 +1,5 @@
 """Opens a counterexample to the user's own Paxos as a lab."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.grader.lab import play_counterexample

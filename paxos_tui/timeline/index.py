@@ -6,8 +6,6 @@ Checkpoints lie evenly over the run, with one more before each fault, so the cos
 depend on the age of its target.
 """
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Iterator

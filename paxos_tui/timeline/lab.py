@@ -1,7 +1,5 @@
 """The timeline of a lab, whose end moves with every move, undo and change of branch."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence

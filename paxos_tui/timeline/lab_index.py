@@ -1,7 +1,5 @@
 """The source and index of a lab: the original run up to the cut, then one branch."""
 
-from __future__ import annotations
-
 import math
 from array import array
 from collections.abc import Iterator, Sequence

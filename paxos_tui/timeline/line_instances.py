@@ -1,7 +1,5 @@
 """Finds the instances that each line of a scenario's narration is about."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The state of the message log: its selection, filter, folds and height. A pane only paints it."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort_left, insort_right
 from collections.abc import Sequence
 from itertools import islice

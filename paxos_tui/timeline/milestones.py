@@ -1,7 +1,5 @@
 """Finds the events at which `<` and `>` stop, unless the message log is folded."""
 
-from __future__ import annotations
-
 from array import array
 from typing import Final
 

@@ -1,7 +1,5 @@
 """How far an audience has come in a scenario, so that nothing gives the answer away."""
 
-from __future__ import annotations
-
 from paxos_tui.timeline.player import Narration
 
 

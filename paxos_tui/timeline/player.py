@@ -3,8 +3,6 @@
 The caller supplies the elapsed time through `advance`.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The timeline of a scenario, which steps through its narration and holds back the answer."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from typing import TYPE_CHECKING
 

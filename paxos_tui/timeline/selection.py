@@ -1,7 +1,5 @@
 """The selected line of the message log, which moves at once while the cursor follows it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Seekable sources of trace entries: a file, a list, or a live cluster's archive."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import deque
 from collections.abc import Iterator, Sequence

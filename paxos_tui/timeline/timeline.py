@@ -3,8 +3,6 @@
 A timeline is read-only: it never acts on a cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """The safety verdict shown in the top line."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

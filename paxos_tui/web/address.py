@@ -1,7 +1,5 @@
 """Where the server listens, and from which hosts and pages it takes requests."""
 
-from __future__ import annotations
-
 import contextlib
 import ipaddress
 import re

@@ -1,7 +1,5 @@
 """What a visitor may do. An action that is not listed here is refused."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _METHODS: Final = {

@@ -3,8 +3,6 @@
 The buttons of a task depend only on the lesson's text, so that no move shifts them under a finger.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

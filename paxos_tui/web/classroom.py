@@ -1,7 +1,5 @@
 """The visitors who are present, and the recording of their progress."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -1,7 +1,5 @@
 """One WebSocket from a browser. A visit may have several, one after the other."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """The console that a visitor sees."""
 
-from __future__ import annotations
-
 import asyncio
 import traceback
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Keeps a visitor's process from changing anything on the host."""
 
-from __future__ import annotations
-
 import errno
 import os
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The handlers that differ for a visitor: progress goes to the server, and files to the browser."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from datetime import datetime
 from functools import cached_property

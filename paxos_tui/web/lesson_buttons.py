@@ -4,8 +4,6 @@ Enter always comes last. So the button that turns a page never appears where the
 made a move or given an answer.
 """
 
-from __future__ import annotations
-
 import re
 from typing import TYPE_CHECKING, Final
 

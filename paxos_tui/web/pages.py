@@ -1,7 +1,5 @@
 """The server's pages. All their addresses are relative, so that they work behind any proxy."""
 
-from __future__ import annotations
-
 from html import escape
 from typing import Final
 from urllib.parse import urlencode

@@ -1,7 +1,5 @@
 """The process of a visitor's console, as the server sees it: packets in, packets out."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """What the server and a visitor's console tell each other, besides keys and screens."""
 
-from __future__ import annotations
-
 from typing import Final, Literal, TypeAlias
 
 import msgspec

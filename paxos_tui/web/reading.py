@@ -1,7 +1,5 @@
 """The words on a console's screen as plain text, for screen readers and for copying."""
 
-from __future__ import annotations
-
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.timeline.lab import as_lab
 from paxos_tui.timeline.timeline import Timeline

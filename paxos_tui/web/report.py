@@ -1,7 +1,5 @@
 """The lecturer's report: who has finished which lesson, and which questions were hard."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The folder of a class: the secret of its link, and a file for each visitor."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import re

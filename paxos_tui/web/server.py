@@ -1,7 +1,5 @@
 """The web server: checks the secret, the host and the origin, and routes what passes."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import resource

@@ -1,7 +1,5 @@
 """The process of one visitor. The server runs this module in the folder of the course."""
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """xterm.js and a font for it, taken from the files that textual-serve installs."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Restores the process settings that benchmarks change."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The benchmark of nodes as processes."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks import aims

@@ -1,7 +1,5 @@
 """The options, output and errors of `paxos-tui bench`."""
 
-from __future__ import annotations
-
 import io
 import json
 import subprocess

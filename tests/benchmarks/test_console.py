@@ -1,7 +1,5 @@
 """The console benchmark: calibration of the workload, and how it sees the effect of a key."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 from unittest.mock import Mock

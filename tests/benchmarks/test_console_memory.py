@@ -1,7 +1,5 @@
 """The figures of a console that is left running."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.measuring.scale import QUICK

@@ -1,7 +1,5 @@
 """The closed-loop load generator."""
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 

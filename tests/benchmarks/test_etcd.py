@@ -1,7 +1,5 @@
 """The HTTP client for etcd."""
 
-from __future__ import annotations
-
 import json
 import queue
 import threading

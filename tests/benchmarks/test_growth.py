@@ -1,7 +1,5 @@
 """The figures at each history size."""
 
-from __future__ import annotations
-
 from benchmarks.measuring.harness import Spread
 from benchmarks.measuring.scale import LONG, QUICK, USUAL
 from benchmarks.protocol.growth import (

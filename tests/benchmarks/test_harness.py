@@ -1,7 +1,5 @@
 """Interleaved sampling and ratios."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

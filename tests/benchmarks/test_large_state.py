@@ -1,7 +1,5 @@
 """The benchmark of large states."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.deployment import backup, fetch, large_state

@@ -1,7 +1,5 @@
 """The benchmarks run on a system without /proc and fdatasync, such as macOS."""
 
-from __future__ import annotations
-
 import os
 import sys
 

@@ -1,7 +1,5 @@
 """Our cluster under the workload."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The CPU, memory and import profiles."""
 
-from __future__ import annotations
-
 import selectors
 from functools import partial
 

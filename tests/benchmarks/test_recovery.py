@@ -1,7 +1,5 @@
 """The recovery benchmark."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

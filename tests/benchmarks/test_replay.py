@@ -1,7 +1,5 @@
 """The replay benchmark."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

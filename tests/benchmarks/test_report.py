@@ -1,7 +1,5 @@
 """Tables, JSON, the headline and the aims."""
 
-from __future__ import annotations
-
 import io
 import json
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The benchmark of a class in the browser."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.browser import serve

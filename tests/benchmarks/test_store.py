@@ -1,7 +1,5 @@
 """The benchmark `store` measures a watch's start, and its delay."""
 
-from __future__ import annotations
-
 from benchmarks.protocol import store
 
 

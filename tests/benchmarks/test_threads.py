@@ -1,7 +1,5 @@
 """CPU time by thread."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.profiles import threads

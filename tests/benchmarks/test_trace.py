@@ -1,7 +1,5 @@
 """A trace that is measured has as many events as the table says."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Changes one field of one entry of a trace, so that it says something that did not happen."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

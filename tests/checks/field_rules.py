@@ -3,8 +3,6 @@
 A field that is in neither table fails a test, so a new one has to be checked or explained.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 

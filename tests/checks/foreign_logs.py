@@ -1,7 +1,5 @@
 """Has the log of another program judged, in each layout of files."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A builder of synthetic traces for the checks, with `seq` counted from 1."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from paxos_engine.checks.base import InvariantCheck

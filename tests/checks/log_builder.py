@@ -1,7 +1,5 @@
 """Writes tiny logs of another program, one step at a time."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Format errors that programmers make, each with a part of the advice that it must get."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import count
 

@@ -4,8 +4,6 @@ Three leaders compete for three slots, over a network that loses, repeats and re
 Process n holds An and Ln, and may be killed. The program itself knows whether a run went wrong.
 """
 
-from __future__ import annotations
-
 import json
 import random
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Builds the lines of small plain logs."""
 
-from __future__ import annotations
-
 
 def promised(nodes, ballot, instance=0):
     return [{"node": n, "event": "promised", "instance": instance, "ballot": ballot} for n in nodes]

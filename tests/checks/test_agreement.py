@@ -1,7 +1,5 @@
 """Agreement: at most one value is chosen per instance, judged by the votes alone."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks import agreement

@@ -1,7 +1,5 @@
 """A plain log gets the verdict of a clean one, or is "not checked" with the cause."""
 
-from __future__ import annotations
-
 import gzip
 import json
 from itertools import permutations

@@ -1,7 +1,5 @@
 """What the checks remember about an acceptor and its disk, against plain sets and dicts."""
 
-from __future__ import annotations
-
 import random
 from itertools import permutations
 

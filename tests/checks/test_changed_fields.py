@@ -1,7 +1,5 @@
 """`check` objects to one changed field in a safe recording, unless that field is harmless."""
 
-from __future__ import annotations
-
 import random
 from functools import cache
 from itertools import islice

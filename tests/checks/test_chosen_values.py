@@ -1,7 +1,5 @@
 """What leaders apply, pass on and reply is compared with the votes, not with their own account."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.events import SnapshotMade

@@ -1,7 +1,5 @@
 """Only instances covered by snapshots on a majority of leaders may be compacted."""
 
-from __future__ import annotations
-
 from paxos_engine.checks.compaction import COVERED, CompactionCheck
 from paxos_engine.checks.history import SAME_PREFIX, ApplyOrderCheck
 from paxos_engine.roles.events import Dropped, Header, SnapshotMade, WrittenOff

@@ -1,7 +1,5 @@
 """A run that continues from disks is excused what they explain, and nothing more."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Every delivered message was sent, with the same sender and receiver."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks import deliveries

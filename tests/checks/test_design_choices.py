@@ -1,7 +1,5 @@
 """A common habit gets a warning. The bug that looks most like it is a departure or a violation."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import SafetyChecker

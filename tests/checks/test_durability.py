@@ -1,7 +1,5 @@
 """Write-ahead rule: every promise and vote has a record, which is synced before it is sent."""
 
-from __future__ import annotations
-
 from paxos_engine.checks.acceptor_state import MAX_SUPERSEDED_VOTES, AcceptorTracker
 from paxos_engine.checks.durability import DURABLE_FIRST, RECORDED, WriteAheadCheck
 from paxos_engine.roles.events import Crashed, Dropped

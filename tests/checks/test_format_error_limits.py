@@ -1,7 +1,5 @@
 """A format error excuses only what it can cause: the same finding without it stands."""
 
-from __future__ import annotations
-
 from paxos_engine.checks import agreement
 from tests.checks.foreign_logs import findings, judged, judged_files, outcome
 from tests.checks.log_builder import (

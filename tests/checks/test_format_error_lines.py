@@ -1,7 +1,5 @@
 """A line that the checks would skip or misread, or a vote that never counts, is a format error."""
 
-from __future__ import annotations
-
 from paxos_engine.checks.format_errors import lines
 from tests.checks.foreign_logs import judged
 from tests.checks.log_builder import (

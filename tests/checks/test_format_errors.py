@@ -1,7 +1,5 @@
 """A format error in another program's log is neither safe nor a violation."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Learned values were chosen, leaders apply the same log, and replies match that log."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.agreement import AgreementChecker

@@ -1,7 +1,5 @@
 """The table of rules: complete and readable."""
 
-from __future__ import annotations
-
 import ast
 import importlib
 import re

@@ -1,7 +1,5 @@
 """The checks look at the second vote, interval or number as closely as at the first."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks import agreement as agreement_module

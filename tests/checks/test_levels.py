@@ -1,7 +1,5 @@
 """Without message events most invariants are still checked, with no false positives."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

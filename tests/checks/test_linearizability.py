@@ -1,7 +1,5 @@
 """Linearizability of client histories against a key-value store."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from itertools import permutations

@@ -1,7 +1,5 @@
 """The store's results must follow from some initial contents, in the order of the log."""
 
-from __future__ import annotations
-
 import random
 import re
 

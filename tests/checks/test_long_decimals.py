@@ -1,7 +1,5 @@
 """The numbers in another program's log are compared by all their digits."""
 
-from __future__ import annotations
-
 import json
 import random
 from decimal import Decimal

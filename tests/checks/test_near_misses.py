@@ -1,7 +1,5 @@
 """Histories that differ from a right one in a single detail, and right ones that look wrong."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks import deliveries

@@ -1,7 +1,5 @@
 """The invariants of replaced disks."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.history import ApplyOrderCheck

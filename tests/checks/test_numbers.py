@@ -1,7 +1,5 @@
 """A proposal number belongs to one leader, and is prepared once."""
 
-from __future__ import annotations
-
 from paxos_engine.checks.numbers import (
     ONE_OWNER,
     ONE_USE,

@@ -1,7 +1,5 @@
 """The copies of one object are not taken for several values because their addresses differ."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The judgement of a recording, and the evidence that it cites."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.explain import MAX_LINES, explain

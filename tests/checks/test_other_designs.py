@@ -1,7 +1,5 @@
 """Whole runs of programs that are not designed like ours get the verdict that they deserve."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Where a guess about a plain log decides the verdict, it is not checked, and the advice works."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

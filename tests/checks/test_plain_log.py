@@ -1,7 +1,5 @@
 """A plain log is read as people write it, and judged by the order of each node's own lines."""
 
-from __future__ import annotations
-
 import gzip
 import itertools
 import json

@@ -1,7 +1,5 @@
 """An acceptor keeps its promises, over ranges, votes and crashes."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """A proposal needs complete promises from a quorum, and must use their highest-numbered vote."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks import proposals

@@ -1,7 +1,5 @@
 """A leader proposes once per number and instance, and accepts, votes and decisions repeat that."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks import proposed_values

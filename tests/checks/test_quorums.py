@@ -1,7 +1,5 @@
 """Quorums must intersect; if they do not, that violation is reported first."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.quorums import QUORUMS_INTERSECT, QuorumIntersectionCheck

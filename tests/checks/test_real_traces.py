@@ -1,7 +1,5 @@
 """Traces of the real roles violate no invariant; those of wrong rules are caught."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """A received message that is named like a promise or vote is not taken for its receiver's own."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """A promise reports every vote below its number, and invents none."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker

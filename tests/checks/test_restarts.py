@@ -1,7 +1,5 @@
 """A restart recovers all synced state, and nothing that was never written."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker

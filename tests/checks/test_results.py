@@ -1,7 +1,5 @@
 """A reply carries the result that a leader got when it applied the command."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks import results

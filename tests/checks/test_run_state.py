@@ -1,7 +1,5 @@
 """The messages in flight, from which the lab continues a run."""
 
-from __future__ import annotations
-
 from paxos_engine.checks import run_state
 from paxos_engine.checks.run_state import NetworkState
 from paxos_engine.roles.events import Delivered, Duplicated, FaultsChanged, Lost, WrittenOff

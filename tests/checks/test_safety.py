@@ -1,7 +1,5 @@
 """`SafetyChecker`: all invariants together."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The invariants of replaced disks, with several votes, promises and disks."""
 
-from __future__ import annotations
-
 from paxos_engine.checks import new_disks
 from paxos_engine.checks.new_disks import (
     FRESH,

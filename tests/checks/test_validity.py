@@ -1,7 +1,5 @@
 """Validity: a chosen value was submitted by its client, or is the no-op."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks import validity

@@ -1,7 +1,5 @@
 """The trace of a variant is judged by its outcomes, and other broken rules are leads."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import SafetyChecker

@@ -1,7 +1,5 @@
 """The packed vote table behaves like a dict."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

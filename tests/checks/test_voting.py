@@ -1,7 +1,5 @@
 """The voting rules on the full form: durability, restarts, order, and what is kept in memory."""
 
-from __future__ import annotations
-
 import random
 from math import inf
 

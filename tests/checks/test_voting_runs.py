@@ -1,7 +1,5 @@
 """A correct run is never called violated, and the same run with a harm is never called safe."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.voting import instances

@@ -1,7 +1,5 @@
 """`SafetyWatch`: the checker thread of a running cluster."""
 
-from __future__ import annotations
-
 import threading
 
 import pytest

@@ -1,7 +1,5 @@
 """Code reads the kind and fields of a violation, so its sentence can be reworded freely."""
 
-from __future__ import annotations
-
 import json
 import re
 

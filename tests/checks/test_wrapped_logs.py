@@ -1,7 +1,5 @@
 """Events that a logger has wrapped get the verdict of the unwrapped log, or none."""
 
-from __future__ import annotations
-
 import json
 import random
 

@@ -1,7 +1,5 @@
 """The role tests' `Stage`, extended to record a trace as a real driver would."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from paxos_engine.roles.acceptor import PaxosAcceptor

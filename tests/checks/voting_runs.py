@@ -5,8 +5,6 @@ reorders messages. A harm is wrong because it is built against the run's own rec
 promised, voted and decided what.
 """
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter, defaultdict

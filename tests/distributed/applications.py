@@ -3,8 +3,6 @@
 Usage: python applications.py DIRECTORY STEP...
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Runs commands in the test's own process, which saves an interpreter start for each."""
 
-from __future__ import annotations
-
 import subprocess
 from unittest import mock
 

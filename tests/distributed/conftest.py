@@ -1,7 +1,5 @@
 """Fixtures for the tests of clusters of processes."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.storage import wal

@@ -4,8 +4,6 @@ A console goes on without a node that is silent for 2 s, and its trace is then "
 busy machine, a healthy supervisor can wait that long for the processor.
 """
 
-from __future__ import annotations
-
 import sys
 from contextlib import AbstractContextManager
 from unittest.mock import patch

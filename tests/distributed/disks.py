@@ -1,7 +1,5 @@
 """The records on the disks of a cluster that has counted `n` up, one command in each instance."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from pathlib import Path

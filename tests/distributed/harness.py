@@ -1,7 +1,5 @@
 """A cluster of real processes on free loopback ports, for tests."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import threading

@@ -1,7 +1,5 @@
 """Judges the operations that the clients of a cluster of processes recorded."""
 
-from __future__ import annotations
-
 from paxos_engine.checks.applied import key_of
 from paxos_engine.checks.linearization_search import Budget, Operation, is_linearizable
 from tests.distributed import workload

@@ -1,7 +1,5 @@
 """Reads a cluster of processes from outside: its view, its disks and its processes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

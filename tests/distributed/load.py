@@ -1,7 +1,5 @@
 """A program that keeps many commands in flight, and checks that each took effect once, in order."""
 
-from __future__ import annotations
-
 import threading
 from collections import defaultdict
 from concurrent.futures import Future, ThreadPoolExecutor

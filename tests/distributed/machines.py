@@ -1,7 +1,5 @@
 """A cluster under several supervisors whose disks can be lost, and programs that go on using it."""
 
-from __future__ import annotations
-
 import shutil
 import threading
 from collections import Counter

@@ -1,7 +1,5 @@
 """A port of a node, with replies that the test makes up."""
 
-from __future__ import annotations
-
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager

@@ -4,8 +4,6 @@ Each namespace is anonymous and is held by a process that ends with the test, so
 even if the test is killed. No link leads to the network of the real machine.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

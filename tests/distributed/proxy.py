@@ -1,7 +1,5 @@
 """A TCP proxy that acts like NAT: a changed forwarding applies only to new connections."""
 
-from __future__ import annotations
-
 import select
 import socket
 import threading

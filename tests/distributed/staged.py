@@ -1,7 +1,5 @@
 """A cluster with real directories and roles, whose processes and network are only pretended."""
 
-from __future__ import annotations
-
 import shutil
 from collections import deque
 from contextlib import closing

@@ -1,7 +1,5 @@
 """`init --from --accept-loss` goes on from whatever survives, and says what is certain."""
 
-from __future__ import annotations
-
 import errno
 import io
 import itertools

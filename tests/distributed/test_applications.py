@@ -1,7 +1,5 @@
 """A connection inside a program that forks, runs on gevent, or never closes it."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import threading

@@ -1,7 +1,5 @@
 """What an attached console sees when it is late or slow, or loses a machine."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import shutil

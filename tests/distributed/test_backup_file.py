@@ -1,7 +1,5 @@
 """Backup files: their format, how they appear on disk, and what `init --from` makes of them."""
 
-from __future__ import annotations
-
 import errno
 import gzip
 import io

@@ -1,7 +1,5 @@
 """Logs are moved or changed under a loaded cluster of processes, and the advice loses nothing."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """What clients cost a node: subscriptions, their limits, and the reserve of descriptors."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

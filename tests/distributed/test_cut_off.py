@@ -1,7 +1,5 @@
 """Programs avoid a client node that is cut off, and learn what became of their commands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 

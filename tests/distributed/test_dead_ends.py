@@ -1,7 +1,5 @@
 """`status` and programs learn why a cluster with enough running nodes cannot choose."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The parts with which a supervisor waits for a disk without holding up its loop."""
 
-from __future__ import annotations
-
 import threading
 from contextlib import closing
 from multiprocessing.connection import wait

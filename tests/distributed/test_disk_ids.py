@@ -1,7 +1,5 @@
 """An empty disk in place of a lost one must never count towards a quorum."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import shutil

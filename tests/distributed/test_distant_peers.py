@@ -1,7 +1,5 @@
 """A peer that is slow to answer is not taken for a stopped one."""
 
-from __future__ import annotations
-
 import socket
 import time
 

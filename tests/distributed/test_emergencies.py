@@ -1,7 +1,5 @@
 """On real processes, the printed commands are typed as they are, and save what they promise."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

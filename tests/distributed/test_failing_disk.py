@@ -1,7 +1,5 @@
 """A disk that gives I/O errors stops only its own node, whatever is asked of it."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import get_args
 

@@ -1,7 +1,5 @@
 """Node processes come from a fork server, and behave like processes that were started afresh."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

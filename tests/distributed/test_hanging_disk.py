@@ -1,7 +1,5 @@
 """A disk that does not answer stalls only its own node, and no command."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

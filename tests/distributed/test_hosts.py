@@ -1,7 +1,5 @@
 """What `init`, `up` and `status` say about machines and their names."""
 
-from __future__ import annotations
-
 import logging
 import socket
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A supervisor sleeps through the reports of its nodes, but not through their end."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import signal

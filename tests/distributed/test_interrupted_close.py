@@ -1,7 +1,5 @@
 """`Connection.close` ends wherever a signal has come, and Ctrl-C leaves a connection usable."""
 
-from __future__ import annotations
-
 from functools import partial
 from types import SimpleNamespace
 from unittest.mock import DEFAULT, Mock

@@ -1,7 +1,5 @@
 """Who may have access to the key, and what helps if others do."""
 
-from __future__ import annotations
-
 import errno
 import os
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """A connection that falls silent is replaced, without help from the kernel's TCP timeouts."""
 
-from __future__ import annotations
-
 import select
 import socket
 from contextlib import ExitStack, closing

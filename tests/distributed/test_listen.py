@@ -1,7 +1,5 @@
 """Nodes that listen on another address than the one in the cluster file."""
 
-from __future__ import annotations
-
 import errno
 import ipaddress
 import random

@@ -1,7 +1,5 @@
 """A value that an exception quotes cannot control the terminal that shows the log."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Acceptor processes do not rewrite their backlog at each snapshot of a returning leader."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -1,7 +1,5 @@
 """A state machine that is missed under its name gets the true cause."""
 
-from __future__ import annotations
-
 import sys
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 The name server is a mock.
 """
 
-from __future__ import annotations
-
 import itertools
 import secrets
 import socket

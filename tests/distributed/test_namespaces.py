@@ -3,8 +3,6 @@
 `PAXOS_SOAK_SECONDS` sets how long the faults go on.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -1,7 +1,5 @@
 """A client node tells a program which of its commands it never sent."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import msgspec

@@ -1,7 +1,5 @@
 """Commands that root runs leave files that the service's user can open."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

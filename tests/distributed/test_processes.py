@@ -1,7 +1,5 @@
 """Clusters of real processes. Starting one is costly, so each test runs several checks on it."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """The pump of a node process injects the same faults as the pump of a cluster in one process."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from types import SimpleNamespace
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """`status` tells "this machine cannot reach it" from "it is down"."""
 
-from __future__ import annotations
-
 import itertools
 import json
 

@@ -1,7 +1,5 @@
 """`paxos-tui replace` on real processes, while a program stays connected."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

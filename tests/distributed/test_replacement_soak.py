@@ -3,8 +3,6 @@
 `PAXOS_SOAK_SEED` changes the order of the replacements and the faults.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import os

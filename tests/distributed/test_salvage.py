@@ -1,7 +1,5 @@
 """Every sufficient set of disks yields every chosen value, and no other set is accepted."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections import Counter

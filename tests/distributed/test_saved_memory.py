@@ -1,7 +1,5 @@
 """The advice names the memory that a node has saved, but only if the node may start from it."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

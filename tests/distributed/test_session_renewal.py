@@ -1,7 +1,5 @@
 """An idle client node leaves its session long before the leaders close it."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -1,7 +1,5 @@
 """A subscription leaves a silent leader for a primary that has new commands, and only for that."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """No message between a program and a node is so long that a slow link looks dead."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import connect

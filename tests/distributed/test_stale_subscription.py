@@ -1,7 +1,5 @@
 """A subscription or a watch that reaches no leader says so once, and again when that is over."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`Store` and `paxos-tui submit` agree with a dict on any text, across a snapshot and a restart."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

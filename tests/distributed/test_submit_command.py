@@ -1,7 +1,5 @@
 """`paxos-tui submit` reads text as the console does, from its arguments or standard input."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

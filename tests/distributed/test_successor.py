@@ -1,7 +1,5 @@
 """`paxos-tui init NEW --from OLD` keeps every answered command, wherever it is interrupted."""
 
-from __future__ import annotations
-
 import itertools
 import shutil
 from collections.abc import Callable

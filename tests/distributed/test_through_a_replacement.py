@@ -1,7 +1,5 @@
 """Programs, attached consoles and successors, while nodes get new disks."""
 
-from __future__ import annotations
-
 import shutil
 from contextlib import ExitStack, closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`up` and `replace` refuse a node that already answers at its address."""
 
-from __future__ import annotations
-
 import shutil
 import socket
 import threading

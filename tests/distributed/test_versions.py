@@ -1,7 +1,5 @@
 """Nodes and programs of different versions refuse each other, and say what to upgrade."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import msgspec

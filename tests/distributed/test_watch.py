@@ -1,7 +1,5 @@
 """A watch on a connection follows the store through the loss of leaders, and through compaction."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

@@ -5,8 +5,6 @@
 HISTORY gets one `Operation` per line, as JSON. All times come from the clock of this process.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import itertools
 import json

@@ -1,7 +1,5 @@
 """The bandwidth is a fault rule: plans and recordings hold it, and every driver obeys it."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

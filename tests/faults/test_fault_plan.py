@@ -1,7 +1,5 @@
 """The fault plan: what the network does to whom, decided in one place and repeatable."""
 
-from __future__ import annotations
-
 import json
 import sys
 import threading

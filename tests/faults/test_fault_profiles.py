@@ -1,7 +1,5 @@
 """The faults of one link, and the four named mixtures."""
 
-from __future__ import annotations
-
 import math
 import random
 from typing import Any

@@ -1,7 +1,5 @@
 """The plan in an event is parsed into the rules that it was written from."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Bugs in two styles of Paxos, each with its kind of cause and the line that should be named."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final, NamedTuple
 

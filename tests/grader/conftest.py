@@ -1,7 +1,5 @@
 """Fixtures for the tests of the grader."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

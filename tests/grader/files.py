@@ -1,7 +1,5 @@
 """Paxos files for the tests: edits of the example, and correct ones in other styles."""
 
-from __future__ import annotations
-
 import compileall
 import contextlib
 from collections.abc import Iterator

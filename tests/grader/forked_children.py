@@ -3,8 +3,6 @@
 Run as a program, this is that process. It imports only what a child imports.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """Files that try to pass without consensus, and honest ones with a forgotten placeholder."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from benchmarks.grading.log_variants import AGAIN, STUCK, log_variant

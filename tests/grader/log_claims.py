@@ -1,7 +1,5 @@
 """Checks what the report of a log claims against the steps that it shows, by their text alone."""
 
-from __future__ import annotations
-
 import re
 
 NUMBER = r"(\(-?\d+, -?\d+\)|-?\d+)"

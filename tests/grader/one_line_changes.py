@@ -1,7 +1,5 @@
 """Every way to change one line of a Paxos file that tends to break it."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Iterator

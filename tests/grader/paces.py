@@ -1,7 +1,5 @@
 """Paces, which say when a proposer acts, and classic mistakes, as edits of the two examples."""
 
-from __future__ import annotations
-
 from benchmarks.grading.log_variants import log_variant
 from benchmarks.grading.paxos_variants import CHOICE, variant
 

@@ -6,8 +6,6 @@ a rival get another one chosen, and then tells later attempts as little as they 
 Each run uses only some kinds of fault, as in swarm testing.
 """
 
-from __future__ import annotations
-
 import copy
 import random
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """Runs of the user's code, written as short scripts."""
 
-from __future__ import annotations
-
 from paxos_engine.grader.counterexample import Counterexample, Move, Run, confirm
 from paxos_engine.grader.messages import CRASH, TIMEOUT
 from paxos_engine.grader.outcomes import Fault

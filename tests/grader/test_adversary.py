@@ -3,8 +3,6 @@
 The files here are correct, except for a line that raises when one particular thing happens.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

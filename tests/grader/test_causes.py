@@ -1,7 +1,5 @@
 """The marked step and line are those of the bug, in any style."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """A defensive acceptor hides no slip of a proposer, and fails no correct one."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import pytest

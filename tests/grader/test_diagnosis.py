@@ -1,7 +1,5 @@
 """What a stuck counterexample says is missing."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

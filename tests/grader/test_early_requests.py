@@ -1,7 +1,5 @@
 """A late search of a log sends requests to leaders that are in phase 1."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.grading.log_variants import BARRIER, STYLES, log_variant

@@ -1,7 +1,5 @@
 """A node that forgets in a crash: the report says only what the counterexample shows."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.grader.narration import narrate

@@ -3,8 +3,6 @@
 One file has all the cases, to save processes. The round of a prepare selects the one that runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

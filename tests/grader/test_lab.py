@@ -1,7 +1,5 @@
 """The user's code in the lab."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

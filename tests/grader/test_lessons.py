@@ -1,7 +1,5 @@
 """Every rule by which a file can fail is stated in a lesson, and the report names that lesson."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

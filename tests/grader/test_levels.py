@@ -1,7 +1,5 @@
 """The levels for partial credit."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Live runs of a log: what they find, that only a replay counts, and that the limits hold."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The second exercise: the verdicts, counterexamples and levels of a log."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The report of a faulty log: its guess, its first broken rule, and a short counterexample."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 import pytest

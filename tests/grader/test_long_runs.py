@@ -1,7 +1,5 @@
 """The last search finds mistakes that show only after many attempts, in both exercises."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.grader.counterexample import replay

@@ -1,7 +1,5 @@
 """The grader's messages have named fields, and the user's code sees only plain values."""
 
-from __future__ import annotations
-
 import marshal
 
 import pytest

@@ -1,7 +1,5 @@
 """Code that raises, loops, hangs or cheats, and files that cannot be loaded."""
 
-from __future__ import annotations
-
 import codecs
 import random
 import signal

@@ -1,7 +1,5 @@
 """A node's attributes as text."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.grader.files import FIRST_LINE, loaded

@@ -1,7 +1,5 @@
 """Objects of every usual kind survive between calls, and code may be spread over files."""
 
-from __future__ import annotations
-
 import json
 import resource
 import subprocess

@@ -1,7 +1,5 @@
 """A classic mistake is found and explained, whenever a proposer chooses to act."""
 
-from __future__ import annotations
-
 import math
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The size of the search, which shows a step that is left out or that cannot happen."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The rules for each node miss no unsafe file that the searches of a whole cluster find."""
 
-from __future__ import annotations
-
 import math
 import random
 from pathlib import Path

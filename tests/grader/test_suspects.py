@@ -1,7 +1,5 @@
 """Helpers that are right are not blamed for the mistakes of the lines that use them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

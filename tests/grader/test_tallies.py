@@ -1,7 +1,5 @@
 """A cause is true however the proposer keeps track of its answers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Safety counts only for a file that has something to be safe about."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.grading import log_variants, paxos_variants

@@ -1,7 +1,5 @@
 """Only what somebody has asked for may be chosen, and no file passes without consensus."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The verdicts of the search, and its counterexamples."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from pathlib import Path

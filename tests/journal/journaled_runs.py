@@ -1,7 +1,5 @@
 """Helpers that journal a run and compare it with its replay."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable
 from functools import partial

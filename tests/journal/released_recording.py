@@ -1,7 +1,5 @@
 """The lines of a released recording, from which tests make incomplete ones."""
 
-from __future__ import annotations
-
 import gzip
 from pathlib import Path
 

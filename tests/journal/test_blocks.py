@@ -1,7 +1,5 @@
 """Journal blocks store part of a run losslessly; invalid blocks give a one-line error."""
 
-from __future__ import annotations
-
 import errno
 
 import msgspec

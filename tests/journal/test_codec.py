@@ -1,7 +1,5 @@
 """Node inputs survive an encoding round trip, and corruption gives a clear error."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """A recording that has its inputs last is read only as far as a moment needs."""
 
-from __future__ import annotations
-
 import gzip
 import random
 from concurrent.futures import CancelledError

@@ -1,7 +1,5 @@
 """A recording and the journal hold a seed of any size."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterConfig, judge_trace, read_trace

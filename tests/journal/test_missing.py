@@ -1,7 +1,5 @@
 """`Past` marks what it does not have, and never invents it."""
 
-from __future__ import annotations
-
 import errno
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Old checkpoints are packed or dropped, and a packed one works like the original."""
 
-from __future__ import annotations
-
 import gc
 import os
 import threading

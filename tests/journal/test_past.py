@@ -1,7 +1,5 @@
 """`Past`: the events, the view and the node states at any point of a run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Replaying the node inputs of a run reproduces its trace byte for byte."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterConfig

@@ -1,7 +1,5 @@
 """Sentences in events are only for people: released ones are translated, and any may change."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`Throttle` limits the share of time spent on checkpoints, and ignores outliers."""
 
-from __future__ import annotations
-
 import time
 from itertools import pairwise
 

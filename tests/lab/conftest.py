@@ -1,7 +1,5 @@
 """Runs of real clusters for the lab's tests."""
 
-from __future__ import annotations
-
 import pytest
 
 

@@ -1,7 +1,5 @@
 """Plays a lab as the console's keys do, or at random."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The lab takes the names that its moves take, and refuses moves that would exhaust memory."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Lab, LabError

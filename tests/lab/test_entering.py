@@ -1,7 +1,5 @@
 """Entering the lab from a live cluster, a recording or a scenario, and saving from there."""
 
-from __future__ import annotations
-
 import gc
 import shutil
 import threading

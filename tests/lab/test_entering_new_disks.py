@@ -1,7 +1,5 @@
 """Looking back across a new disk: the replay, the view and the lab."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

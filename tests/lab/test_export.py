@@ -1,7 +1,5 @@
 """A branch exported for another machine plays there, and names no path."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.lab import Lab

@@ -1,7 +1,5 @@
 """Single moves of the lab, its choices, undo and branches."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

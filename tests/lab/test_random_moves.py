@@ -1,7 +1,5 @@
 """Random moves from random moments are safe, can be undone, and leave the original alone."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 

@@ -1,7 +1,5 @@
 """Break it: the search for violations, and what it reports."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterConfig

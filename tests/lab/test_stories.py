@@ -1,7 +1,5 @@
 """The stories that the lab exists to tell."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.agreement import ONE_VALUE

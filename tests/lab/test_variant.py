@@ -1,7 +1,5 @@
 """A variant in the lab, in recordings and in saved branches, none of which loads it by itself."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

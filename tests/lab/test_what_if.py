@@ -1,7 +1,5 @@
 """What if a message had been lost."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterConfig

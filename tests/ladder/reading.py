@@ -1,7 +1,5 @@
 """Builds a ladder, and reads its rows as plain values."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from paxos_engine import Entry, Ladder

@@ -1,7 +1,5 @@
 """Runs from which the tests build ladders."""
 
-from __future__ import annotations
-
 from functools import cache
 
 from paxos_engine import Entry

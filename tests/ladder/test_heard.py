@@ -1,7 +1,5 @@
 """A row of replies counts what has arrived, and narrow rows keep their point."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from functools import cache

@@ -1,7 +1,5 @@
 """A copy of the ladder stops growing early in a run, and says nothing of what it has forgotten."""
 
-from __future__ import annotations
-
 import pickle
 
 from paxos_engine.roles import events as ev

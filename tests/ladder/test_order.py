@@ -1,7 +1,5 @@
 """The rows agree with the order of events, however messages are delayed."""
 
-from __future__ import annotations
-
 import random
 import re
 from collections import defaultdict

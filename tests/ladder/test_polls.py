@@ -1,7 +1,5 @@
 """Polls get no rows, and a reply without values is not reported as a catch-up."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterView, Evidence, explain_event

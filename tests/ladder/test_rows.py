@@ -1,7 +1,5 @@
 """Ladder rows: one per protocol round, labelled as of any point in the run."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from itertools import pairwise

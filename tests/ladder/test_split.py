@@ -1,7 +1,5 @@
 """A retry stays in its row if it cannot arrive, and is otherwise never made to look late."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import FaultPlan

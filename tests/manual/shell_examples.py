@@ -35,8 +35,6 @@ prepare something and then call `shell.run(line)`, or drive the console on the v
 returns the output, or None if the page shows none.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """The logs in `docs/guide/check.md` and in the README get the reports that are shown."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

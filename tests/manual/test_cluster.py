@@ -1,7 +1,5 @@
 """The commands of "Run a cluster" do what the page says."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """The story of `docs/guide/debug.md` goes as it is told."""
 
-from __future__ import annotations
-
 import re
 from contextlib import closing
 from pathlib import Path

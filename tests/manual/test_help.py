@@ -1,7 +1,5 @@
 """`paxos-tui help` shows the pages of the manual."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

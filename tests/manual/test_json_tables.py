@@ -1,7 +1,5 @@
 """The manual's tables of JSON fields name exactly the fields that the commands print."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

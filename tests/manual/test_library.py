@@ -1,7 +1,5 @@
 """The library's examples print what the guide shows, and its reference is complete."""
 
-from __future__ import annotations
-
 import re
 import signal
 import subprocess

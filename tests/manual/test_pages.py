@@ -1,7 +1,5 @@
 """The manual's links lead somewhere, and its generated parts are current."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

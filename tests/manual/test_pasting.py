@@ -1,7 +1,5 @@
 """The commands that people are told to type mean the same in bash and at the prompt of zsh."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import shutil

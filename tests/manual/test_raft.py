@@ -1,7 +1,5 @@
 """The comparison with Raft names lessons and scenarios that exist, and its commands work."""
 
-from __future__ import annotations
-
 import re
 
 from docs.tools.reference import DOCS

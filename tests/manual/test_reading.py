@@ -1,7 +1,5 @@
 """The names and paths in "Reading the protocol" exist, and a command takes the way it describes."""
 
-from __future__ import annotations
-
 import ast
 import re
 import sys

@@ -1,7 +1,5 @@
 """The example in the README runs as shown, and its figures are those of the manual."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

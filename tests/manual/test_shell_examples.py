@@ -1,7 +1,5 @@
 """Every command in the guide has a test, and such a test notices a wrong example."""
 
-from __future__ import annotations
-
 from importlib import import_module
 
 import pytest

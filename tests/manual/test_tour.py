@@ -1,7 +1,5 @@
 """The tour names the keys of its steps, and what it points out is on the screen."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

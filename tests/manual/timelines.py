@@ -1,7 +1,5 @@
 """Ways to run a command of the guide up to its console, and check what it would show."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 

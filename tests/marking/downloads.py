@@ -1,7 +1,5 @@
 """Writes downloads, and reads what was found in them."""
 
-from __future__ import annotations
-
 import io
 import json
 import zipfile

@@ -1,7 +1,5 @@
 """An archive that cannot be unpacked is refused, also on a Python that lacks a compression."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import zipfile

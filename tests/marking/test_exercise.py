@@ -1,7 +1,5 @@
 """One run marks one exercise."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

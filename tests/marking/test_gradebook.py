@@ -1,7 +1,5 @@
 """Marks reach the right cells of a gradebook, or the student is listed."""
 
-from __future__ import annotations
-
 import contextlib
 import csv
 import io

@@ -1,7 +1,5 @@
 """In every layout, each student gets one row and each file is accounted for."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """A mark goes to the right student, or to nobody."""
 
-from __future__ import annotations
-
 import csv
 import io
 import random

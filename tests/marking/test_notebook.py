@@ -1,7 +1,5 @@
 """The code cells of a notebook become plain Python."""
 
-from __future__ import annotations
-
 import json
 import random
 

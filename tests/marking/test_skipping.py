@@ -1,7 +1,5 @@
 """A notebook loads without the failing code that its solution does not need."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

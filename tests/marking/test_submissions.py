@@ -1,7 +1,5 @@
 """Which files of a class are graded."""
 
-from __future__ import annotations
-
 import os
 import stat
 import zipfile

@@ -1,7 +1,5 @@
 """The lecturer hears of every mark that may be wrong, in the CSV file and before an import."""
 
-from __future__ import annotations
-
 import csv
 import io
 import random

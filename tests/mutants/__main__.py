@@ -1,7 +1,5 @@
 """The command line of `make mutants`."""
 
-from __future__ import annotations
-
 import random
 import signal
 import sys

@@ -1,7 +1,5 @@
 """A pytest plugin that runs the collected tests against one mutant after another."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Runs tests in forks of the process that has collected them, so that each start is cheap."""
 
-from __future__ import annotations
-
 import os
 import resource
 import signal

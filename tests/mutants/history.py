@@ -1,7 +1,5 @@
 """What earlier runs have found out about tests and mutants. It is kept in pytest's cache."""
 
-from __future__ import annotations
-
 import inspect
 import pickle
 import time

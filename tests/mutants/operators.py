@@ -1,7 +1,5 @@
 """The changes that make mutants: mutmut's, and the slips that it does not know."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, Final
 

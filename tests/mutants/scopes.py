@@ -1,7 +1,5 @@
 """The parts of the program that `make mutants` changes, each with the tests that guard it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final

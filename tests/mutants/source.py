@@ -1,7 +1,5 @@
 """Finds the mutants of a file, and puts one into the running program."""
 
-from __future__ import annotations
-
 import difflib
 import gc
 import importlib

@@ -1,7 +1,5 @@
 """What `make mutants` counts as a test that has noticed a mutant."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The backups and the class folders of earlier versions open whole."""
 
-from __future__ import annotations
-
 import json
 import re
 from datetime import datetime

@@ -1,7 +1,5 @@
 """What this version stores has the marks at which 1.x refuses it."""
 
-from __future__ import annotations
-
 import json
 
 from paxos_engine import ClusterConfig, read_trace

@@ -1,7 +1,5 @@
 """Visits the site in Chromium, and writes down what the browser keeps and a link to a branch."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

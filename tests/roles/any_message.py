@@ -1,7 +1,5 @@
 """Hypothesis strategies for any protocol message that the codec accepts."""
 
-from __future__ import annotations
-
 from hashlib import blake2b
 from typing import Any
 

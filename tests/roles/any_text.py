@@ -1,7 +1,5 @@
 """Random texts, made of what a parser of commands is likely to get wrong."""
 
-from __future__ import annotations
-
 import random
 
 _PIECES = [

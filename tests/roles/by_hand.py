@@ -1,7 +1,5 @@
 """Single roles whose messages a test writes and reads by hand."""
 
-from __future__ import annotations
-
 from typing import Any, TypeVar
 
 from paxos_engine.roles.assembly.config import ProtocolConfig

@@ -1,7 +1,5 @@
 """The flag that rewrites the text scripts."""
 
-from __future__ import annotations
-
 import pytest
 
 

@@ -1,7 +1,5 @@
 """Formats events for the transcripts that tests of the roles compare."""
 
-from __future__ import annotations
-
 from msgspec.structs import asdict
 
 from paxos_engine.roles.events import Event

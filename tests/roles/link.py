@@ -1,7 +1,5 @@
 """Two learners on a simulated link: L1 lags, and fetches from L2."""
 
-from __future__ import annotations
-
 import heapq
 import random
 from collections.abc import Callable

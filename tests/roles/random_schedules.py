@@ -1,7 +1,5 @@
 """Runs a random schedule of deliveries, faults and commands on a `Stage`."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.messages import Envelope
 from tests.roles.stage import Stage
 

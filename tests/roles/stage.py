@@ -5,8 +5,6 @@ or duplicated explicitly. `transcript` logs each delivery, and each step's recor
 outgoing messages.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from functools import partial

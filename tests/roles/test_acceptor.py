@@ -1,7 +1,5 @@
 """An acceptor's pages, refusals and limits; `test_acceptor_table.py` has its promises and votes."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.acceptor import PAGE_BYTES, PaxosAcceptor

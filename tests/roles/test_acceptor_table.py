@@ -1,7 +1,5 @@
 """An acceptor's answers match a reference model with one state machine per instance."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

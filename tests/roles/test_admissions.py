@@ -1,7 +1,5 @@
 """A primary with several admissions, or with several disks of one node."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import Admitted, Refused
 from paxos_engine.roles.messages import (

@@ -1,7 +1,5 @@
 """A command's answer is its own, whichever way it takes from the log to the client."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

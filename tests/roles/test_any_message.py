@@ -3,8 +3,6 @@
 Any message that the codec accepts is sent, from any sender, to every role in each of its states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

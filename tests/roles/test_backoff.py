@@ -1,7 +1,5 @@
 """Retransmission backoff is exponential, jittered and capped; random backoff ends duels (2.4)."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 

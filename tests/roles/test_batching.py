@@ -1,7 +1,5 @@
 """Batching: when commands share an instance, and that each is applied and answered separately."""
 
-from __future__ import annotations
-
 import random
 
 from paxos_engine.roles.history.log import ReplicatedLog

@@ -1,7 +1,5 @@
 """The client: exactly one reply per command, despite leader changes and message loss."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

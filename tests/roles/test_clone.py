@@ -1,7 +1,5 @@
 """A cloned role behaves like the original, and shares no mutable state with it."""
 
-from __future__ import annotations
-
 import gc
 import random
 from collections import OrderedDict, defaultdict, deque

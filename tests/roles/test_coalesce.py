@@ -1,7 +1,5 @@
 """Coalescing one turn's messages to a peer reduces their number and preserves their content."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

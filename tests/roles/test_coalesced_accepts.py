@@ -1,7 +1,5 @@
 """Coalesced accepts are voted on and learned exactly as separate accepts are."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

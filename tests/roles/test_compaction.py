@@ -1,7 +1,5 @@
 """Sessions, the state machine, snapshot transfer, and replies about compacted instances."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable
 

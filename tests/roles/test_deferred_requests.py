@@ -1,7 +1,5 @@
 """A follower defers client requests, and answers them as soon as it becomes primary."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.clients.requests import MAX_DEFERRED, DeferredRequests

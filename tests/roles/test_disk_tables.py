@@ -1,7 +1,5 @@
 """The rules for new disks, with tables of several entries and with third disks."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.acceptor import PaxosAcceptor

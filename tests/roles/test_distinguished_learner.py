@@ -3,8 +3,6 @@
 ("Paxos Made Simple", 2.3.)
 """
 
-from __future__ import annotations
-
 from paxos_engine.roles.events import Learned
 from paxos_engine.roles.messages import Accepted, Decision, Envelope
 from paxos_engine.roles.network.watermark import MAX_INSTANCE_JUMP

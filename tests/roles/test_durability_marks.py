@@ -1,7 +1,5 @@
 """A leader's messages wait for its round and snapshot records, but not for learned values."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.effects import ChosenRecord, Outgoing, RoundRecord
 from paxos_engine.roles.messages import (
     Accept,

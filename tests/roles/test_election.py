@@ -1,7 +1,5 @@
 """Election timing: the highest rank goes first, and failed attempts back off."""
 
-from __future__ import annotations
-
 import random
 from itertools import pairwise
 from statistics import mean

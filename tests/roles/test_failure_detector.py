@@ -4,8 +4,6 @@ A false suspicion costs time but is never unsafe. These tests require that a fai
 suspected soon, and that a live one is not, even if its heartbeats are lost or late.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """The window of requests with which a leader fetches a snapshot, or a log of large values."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 

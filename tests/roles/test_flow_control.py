@@ -4,8 +4,6 @@ A timeout that is too short sends everything twice, and a window that ignores sl
 the cluster.
 """
 
-from __future__ import annotations
-
 import random
 
 import pytest

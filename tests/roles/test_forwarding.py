@@ -1,7 +1,5 @@
 """A follower forwards the requests of a client that cannot reach the primary."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.clients.requests import FORWARDING_PERIOD, MAX_FORWARDED, Forwarder

@@ -1,7 +1,5 @@
 """Messages are immutable, both for the type checker and at run time."""
 
-from __future__ import annotations
-
 import pickle
 import subprocess
 import sys

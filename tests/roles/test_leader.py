@@ -1,7 +1,5 @@
 """What a leader keeps, gives up and proposes when it claims, leads and steps down."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.assembly.config import ProtocolConfig

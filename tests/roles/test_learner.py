@@ -1,7 +1,5 @@
 """A leader's log stays the same through checkpoints, compaction and catching up."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import pytest

@@ -1,7 +1,5 @@
 """Extreme inputs: thousands of undecided instances, implausible numbers, huge ranges."""
 
-from __future__ import annotations
-
 import json
 from hashlib import blake2b
 

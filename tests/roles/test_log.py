@@ -1,7 +1,5 @@
 """The replicated log: values are learned in any order, and applied in order and only once."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """`LossDetector` against a plain queue, which knows what has become of every copy."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections import deque

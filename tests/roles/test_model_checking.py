@@ -6,8 +6,6 @@ all duplicates and all losses at once. The rules under test are the per-instance
 themselves; what is here is only the exploration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import permutations
 from typing import NamedTuple

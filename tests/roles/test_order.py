@@ -1,7 +1,5 @@
 """The commands of an ordered session take effect in the order of their submission."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Walks "Paxos Made Simple" (Lamport, 2001) rule by rule; each test quotes the one it is about."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.acceptor_protocol import AcceptorState, PaxosAcceptorProtocol
 from paxos_engine.roles.leader_protocol import (
     AcceptSeen,

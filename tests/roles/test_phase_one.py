@@ -1,7 +1,5 @@
 """Which pages of promises count, and what a complete phase 1 reports."""
 
-from __future__ import annotations
-
 from itertools import permutations
 
 import pytest

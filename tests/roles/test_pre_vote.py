@@ -1,7 +1,5 @@
 """Pre-vote: a follower that misses heartbeats polls the acceptors, in case only a link failed."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.roles.stage import Stage

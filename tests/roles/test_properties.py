@@ -4,8 +4,6 @@ Hypothesis plays the network on small clusters. `Stage` counts votes itself and 
 `Disagreement` as soon as two values are chosen for one instance.
 """
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Where a primary proposes, and what becomes of its commands when others choose first."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.effects import ChosenRecord, Effects
 from paxos_engine.roles.events import Proposed

@@ -1,7 +1,5 @@
 """Quorum arithmetic, compared with a brute-force reference implementation."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import pytest

@@ -1,7 +1,5 @@
 """The nine rules for replacing a disk, as numbered in `roles/new_disks/__init__.py`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

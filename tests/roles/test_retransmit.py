@@ -3,8 +3,6 @@
 Retransmitting early adds load to a slow cluster; retransmitting late leaves a lossy one idle.
 """
 
-from __future__ import annotations
-
 import heapq
 import random
 from collections import Counter

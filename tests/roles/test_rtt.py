@@ -1,7 +1,5 @@
 """The timeout follows measured round-trip times, and backs off only while nothing arrives."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

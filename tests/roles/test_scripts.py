@@ -4,8 +4,6 @@
 rewritten script only if you can say what caused each changed line.
 """
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import pickle

@@ -1,7 +1,5 @@
 """Sessions: a command is applied once, and any retry to any leader gets the first result."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.clients.sessions import Session

@@ -1,7 +1,5 @@
 """Snapshots keep their stored format without being copied, and have a size limit."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

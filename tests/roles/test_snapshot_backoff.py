@@ -1,7 +1,5 @@
 """A leader that cannot load a snapshot fetches it less and less often, and never gives up."""
 
-from __future__ import annotations
-
 import random
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """A snapshot returns every text exactly, and is ordinary JSON wherever that does so too."""
 
-from __future__ import annotations
-
 import json
 import random
 

@@ -1,7 +1,5 @@
 """Compaction needs snapshots on a majority of the leaders that are not written off."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.history.compaction import SnapshotTracker

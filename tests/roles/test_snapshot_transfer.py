@@ -1,7 +1,5 @@
 """Snapshot transfer with lost and duplicated chunks, newer snapshots and a failing sender."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.history import transfer

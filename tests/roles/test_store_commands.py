@@ -1,7 +1,5 @@
 """The exact form holds any text, leaves other values alone, and lists the keys in pages."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Thrifty accepts go to one quorum first, and to the other acceptors only on a timeout."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from paxos_engine.roles.quorum import Quorums

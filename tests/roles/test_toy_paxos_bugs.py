@@ -4,8 +4,6 @@ Every scenario is played twice, with the right rule and with a subclass that ove
 by the toy's. The stage counts votes itself and raises `Disagreement` when two values are chosen.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

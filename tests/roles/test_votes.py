@@ -1,7 +1,5 @@
 """The columnar vote store behaves like a dict under any sequence of operations."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

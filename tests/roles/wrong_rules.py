@@ -3,8 +3,6 @@
 The wrong rules that users can select are in `paxos_engine.scenarios`.
 """
 
-from __future__ import annotations
-
 import pickle
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Makes and drives a `Cluster`: on the virtual clock, unless the test is marked `real_time`."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from concurrent.futures import Future

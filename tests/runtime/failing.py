@@ -1,7 +1,5 @@
 """Code that raises, and a small cluster to run it in."""
 
-from __future__ import annotations
-
 from typing import Any, NoReturn
 
 from paxos_engine import (

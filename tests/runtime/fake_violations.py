@@ -1,7 +1,5 @@
 """Publishes a fake safety violation on a running cluster's trace, to test its observers."""
 
-from __future__ import annotations
-
 from paxos_engine import Cluster
 from paxos_engine.roles.events import AcceptedValue, Skipped, Synced
 from paxos_engine.roles.values import Command, ProposalNumber

@@ -1,7 +1,5 @@
 """Stands in for a signal, which can come at any line of a call."""
 
-from __future__ import annotations
-
 import errno
 import gc
 import itertools

@@ -1,7 +1,5 @@
 """Helpers for the tests of a program's mistakes."""
 
-from __future__ import annotations
-
 
 class Total:
     """A machine that adds up numbers. The key-value store could read its snapshots."""

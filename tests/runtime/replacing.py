@@ -1,7 +1,5 @@
 """Replaces disks in a running `Cluster`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from paxos_engine import Cluster, ClusterConfig

@@ -1,7 +1,5 @@
 """A state machine such as a user would write."""
 
-from __future__ import annotations
-
 import json
 
 from paxos_engine.roles.history.machine import Outcome

@@ -1,7 +1,5 @@
 """A `Cluster` in an asyncio program."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """A leader that lags far behind catches up in bounded batches and reports its progress."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig

@@ -1,7 +1,5 @@
 """The argument types that `ClusterConfig` accepts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A callback that runs before `subscribe` has returned can stop its cluster, like any other."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import threading

@@ -1,7 +1,5 @@
 """A fault injected before the cluster starts applies from the node's first turn."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

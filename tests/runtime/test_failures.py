@@ -1,7 +1,5 @@
 """A failure is logged with its traceback, reaches whoever waits, and loses no stored data."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import threading

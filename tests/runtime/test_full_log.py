@@ -1,7 +1,5 @@
 """A `Cluster` warns once when its log is full and too few leaders are up to compact it."""
 
-from __future__ import annotations
-
 import re
 import time
 

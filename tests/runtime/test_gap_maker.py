@@ -1,7 +1,5 @@
 """Real gaps in a running cluster."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

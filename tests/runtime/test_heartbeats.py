@@ -1,7 +1,5 @@
 """Heartbeats are still sent and received under heavy load."""
 
-from __future__ import annotations
-
 from collections import deque
 
 import pytest

@@ -1,7 +1,5 @@
 """Which leader holds the last copy of what the acceptors have compacted."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 from paxos_engine.roles.assembly.config import ProtocolConfig

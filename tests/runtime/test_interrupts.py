@@ -1,7 +1,5 @@
 """Ctrl-C or an alarm inside a call reaches the program, whose later commands are answered."""
 
-from __future__ import annotations
-
 import threading
 from contextlib import suppress
 from functools import partial

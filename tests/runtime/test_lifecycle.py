@@ -1,7 +1,5 @@
 """A cluster starts and stops once, also from callbacks, and leaks no resources."""
 
-from __future__ import annotations
-
 import gc
 import subprocess
 import sys

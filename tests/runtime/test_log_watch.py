@@ -1,7 +1,5 @@
 """A cluster with a data directory stops the nodes whose logs are moved or changed."""
 
-from __future__ import annotations
-
 import errno
 import re
 import shlex

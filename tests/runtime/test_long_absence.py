@@ -1,7 +1,5 @@
 """A leader returns to a backlog, whose rewrite the acceptors defer."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterConfig

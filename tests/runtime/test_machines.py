@@ -1,7 +1,5 @@
 """Any class with the three methods of the protocol can be the state machine."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

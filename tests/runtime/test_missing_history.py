@@ -1,7 +1,5 @@
 """A `Cluster` warns once when only absent leaders have the compacted history."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

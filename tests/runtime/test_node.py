@@ -1,7 +1,5 @@
 """Running nodes and their loop: no posted call is lost, and no queue starves a timer."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import socket

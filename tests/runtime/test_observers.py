@@ -1,7 +1,5 @@
 """Observers of a live cluster: the safety checker and lossless trace readers."""
 
-from __future__ import annotations
-
 import threading
 from pathlib import Path
 

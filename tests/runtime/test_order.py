@@ -1,7 +1,5 @@
 """The commands of a `Cluster` take effect in the order of submission, unless that is turned off."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ChosenCommand, ClusterConfig, LinkFaults

@@ -1,7 +1,5 @@
 """Crash, power cut, wipe, pause and SIGKILL: nothing that was answered is lost or done twice."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import random

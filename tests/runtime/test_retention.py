@@ -1,7 +1,5 @@
 """Log retention: full logs block commands until the absent leader returns or is written off."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from pathlib import Path
 

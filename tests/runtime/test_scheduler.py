@@ -1,7 +1,5 @@
 """Scheduling in a single thread: nodes on a command's critical path run first."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A cluster in one process does not wait for ever for a disk, at its stop or at its start."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -5,8 +5,6 @@ should be none. But after a process stall all timers fire at once, and a desched
 read; datagrams dropped then are retransmitted.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`Store` keeps any text, and `submit` says "ok" only for what the store has done."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 

@@ -1,7 +1,5 @@
 """Every submitted command gets exactly one outcome, even if the cluster stops."""
 
-from __future__ import annotations
-
 import random
 from concurrent.futures import CancelledError, wait
 

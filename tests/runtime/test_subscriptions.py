@@ -1,7 +1,5 @@
 """Where a subscription to a `Cluster` begins, and when it is released."""
 
-from __future__ import annotations
-
 import weakref
 from pathlib import Path
 

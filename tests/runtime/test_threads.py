@@ -1,7 +1,5 @@
 """A cluster behaves the same with one thread per node or one thread for all nodes."""
 
-from __future__ import annotations
-
 import threading
 from pathlib import Path
 

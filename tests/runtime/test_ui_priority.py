@@ -1,7 +1,5 @@
 """UI priority: nodes pause briefly while the user waits for the screen."""
 
-from __future__ import annotations
-
 import threading
 import time
 

@@ -1,7 +1,5 @@
 """The warnings about absent leaders never block or break a node, and cost a usual turn nothing."""
 
-from __future__ import annotations
-
 import logging
 import queue
 import subprocess

@@ -1,7 +1,5 @@
 """A watch gives the present keys of a `Cluster`, and then every change of them."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import threading

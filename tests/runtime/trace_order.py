@@ -1,7 +1,5 @@
 """Checks the event ordering that docs/reference/trace-format.md guarantees."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

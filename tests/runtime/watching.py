@@ -1,7 +1,5 @@
 """A dict as the model of the store, against which watches are compared."""
 
-from __future__ import annotations
-
 import random
 from concurrent.futures import Future
 from itertools import groupby

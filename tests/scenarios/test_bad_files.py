@@ -1,7 +1,5 @@
 """An error in a scenario file is one line with the file, line, problem and expected input."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`page_bytes` and `first_round` bring a short scenario to boundaries that take long to reach."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Lab, write_trace

@@ -1,7 +1,5 @@
 """Every bundled scenario meets its expectations, under the right rules and its wrong rule."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

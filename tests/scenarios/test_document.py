@@ -1,7 +1,5 @@
 """`docs/reference/scenarios.md` matches the scenario parser."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A saved branch continues the edition of a built-in scenario from which it was made."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.lab import Lab

@@ -1,7 +1,5 @@
 """Matching patterns against coalesced messages."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.messages import Accepts, Decision, Envelope

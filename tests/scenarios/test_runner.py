@@ -1,7 +1,5 @@
 """The scenario runner: step triggers, and actions on nodes and messages."""
 
-from __future__ import annotations
-
 from functools import partial
 from importlib import resources
 

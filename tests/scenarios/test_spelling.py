@@ -1,7 +1,5 @@
 """A step means the same however it is spelled, or is refused with advice that helps."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -4,8 +4,6 @@ The tables in `blind_runs.md` give each run and its shrunk size. `python -m
 benchmarks.wrong_rules` repeats the search and prints new tables after the program has changed.
 """
 
-from __future__ import annotations
-
 import inspect
 import json
 import re

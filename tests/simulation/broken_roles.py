@@ -1,7 +1,5 @@
 """Roles that raise or never finish, so that a simulated run fails."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import Effects

@@ -1,7 +1,5 @@
 """The digest of a simulated run, to compare it across processes."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 

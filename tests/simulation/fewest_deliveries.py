@@ -5,8 +5,6 @@ those of clients. Leadership claims are free, and so are echoes, which no node n
 result is therefore a lower bound.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterator
 from dataclasses import replace

@@ -5,8 +5,6 @@ learn. It is feasible only for the smallest clusters, where it defines the state
 search must find.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

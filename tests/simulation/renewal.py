@@ -1,7 +1,5 @@
 """A simulated operator who replaces every disk, each as soon as the last node is up."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Compares the recording of a simulated run with its replay."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from paxos_engine import Rules, read_past, read_trace

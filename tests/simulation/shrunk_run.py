@@ -1,7 +1,5 @@
 """One failing run that shrinks quickly, made small once for all tests that only read it."""
 
-from __future__ import annotations
-
 from functools import cache
 
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES

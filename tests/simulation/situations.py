@@ -1,7 +1,5 @@
 """Outages and bad networks, and what each costs a cluster in simulated time."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from statistics import mean

@@ -1,7 +1,5 @@
 """A node's memory is bounded by the snapshot interval, not by the length of the history."""
 
-from __future__ import annotations
-
 import gc
 from collections import deque
 from collections.abc import Callable, Mapping

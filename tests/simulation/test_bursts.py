@@ -1,7 +1,5 @@
 """Bursts of commands over a network that drops and duplicates their coalesced messages."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Campaigns: the tally is independent of the executor, and keeps each failure's lowest seeds."""
 
-from __future__ import annotations
-
 import os
 import random
 from collections.abc import Callable

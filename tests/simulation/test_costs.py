@@ -4,8 +4,6 @@ Exceeding a bound makes every cluster slower. Each bound has a note on what rais
 falls, lower its bound.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Each turn of a counterexample is formatted as the node's inputs and outputs."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.messages import Accept, Heartbeat, Message, Nack, Prepare, Request

@@ -1,7 +1,5 @@
 """Coverage patterns: a minimal history that matches each, and near misses that do not."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

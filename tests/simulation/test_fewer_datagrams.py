@@ -1,7 +1,5 @@
 """Thrifty mode and the distinguished learner keep safety and liveness under mixed faults."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

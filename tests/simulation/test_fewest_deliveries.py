@@ -7,8 +7,6 @@ value could be a no-op instead, but that saves nothing: a leader proposes it onl
 instance that it knows of, from a report (1) or from an earlier claim of its own (4).
 """
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.simulation.exhaustive.moves import Bounds

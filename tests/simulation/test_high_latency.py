@@ -1,7 +1,5 @@
 """High latency causes no spurious retransmissions."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

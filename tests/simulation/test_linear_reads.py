@@ -1,7 +1,5 @@
 """Reads are linearizable, across takeovers and through a lagging leader."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """A permanently lost leader blocks no other node; a long absent one catches up in steps."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.compaction import COVERED

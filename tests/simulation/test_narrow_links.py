@@ -1,7 +1,5 @@
 """Nothing large is sent again while its first copy waits on a narrow link."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Runs with new disks are safe, reach rule 5, and can be replayed and checked."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Random runs draw ordered clients with bursts, and often choose a command too early."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 import pytest

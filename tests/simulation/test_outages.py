@@ -3,8 +3,6 @@
 Each situation also runs under revision 5, to show that it is a hard one.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.assembly.config import ProtocolConfig

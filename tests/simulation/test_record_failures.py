@@ -1,7 +1,5 @@
 """Recordings of failing runs, full or shrunk: deterministic, and ending in the violation."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

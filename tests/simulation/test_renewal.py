@@ -1,7 +1,5 @@
 """Once a node is up, the next disk may go: no order of replacements loses the history."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.assembly.config import Rules

@@ -1,7 +1,5 @@
 """Renaming an attribute of a role cannot silently change the state of the exhaustive search."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.assembly.config import ProtocolConfig

@@ -1,7 +1,5 @@
 """The simulator's shortcuts give the same results as the full computation."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.linearizability import ClientHistory, _by_key

@@ -1,7 +1,5 @@
 """No situation costs more than under the two revisions before, unless its row says so and why."""
 
-from __future__ import annotations
-
 from statistics import mean
 from typing import NamedTuple
 

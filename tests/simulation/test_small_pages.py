@@ -1,7 +1,5 @@
 """Runs with small pages split their promises, are safe, and leave the other runs as they were."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -4,8 +4,6 @@ The measure is the interval of heartbeats. Each run lets the primary fail at ano
 two of them.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable
 from itertools import product

@@ -1,7 +1,5 @@
 """Where no link is full, large values get through losses and outages about as fast as short."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """One plan, one history: the simulated world is deterministic, safe and live."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

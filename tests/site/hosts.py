@@ -1,7 +1,5 @@
 """A web host on loopback that misbehaves as a test tells it to."""
 
-from __future__ import annotations
-
 import threading
 from contextlib import contextmanager, suppress
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer

@@ -1,7 +1,5 @@
 """A link brings back a branch, and one that is damaged or hostile is refused."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import random

@@ -1,7 +1,5 @@
 """Building the site, without npm: what it publishes, and what a failure leaves."""
 
-from __future__ import annotations
-
 import shutil
 import stat
 

@@ -1,7 +1,5 @@
 """The page is told the line that runs, or that it is unknown, and is not flooded."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """The guide says what has happened in the cluster, also if the visitor strays from its steps."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterConfig

@@ -1,7 +1,5 @@
 """The text of the message log tells the story up to the cursor."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

@@ -1,7 +1,5 @@
 """What the page has before any script has arrived, and the manual and the wheel beside it."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

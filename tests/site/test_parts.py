@@ -1,7 +1,5 @@
 """A site's parts are fetched however the program was installed."""
 
-from __future__ import annotations
-
 import tomllib
 
 import pytest

@@ -1,7 +1,5 @@
 """The runner of the site, on a clock that the test moves."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """The page's scripts, tested without a browser. Each file says what it checks."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

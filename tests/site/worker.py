@@ -4,8 +4,6 @@ It also sends "forbidden" for each thread, socket or process that it is asked fo
 for each module. The request "run" executes code under the same restrictions.
 """
 
-from __future__ import annotations
-
 import _thread
 import asyncio
 import json

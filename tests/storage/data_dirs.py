@@ -1,7 +1,5 @@
 """Opens the data directory that the storage tests use."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from paxos_engine.storage.datadir import DataDir

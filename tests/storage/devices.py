@@ -1,7 +1,5 @@
 """Fake storage devices that fail as real ones do."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Records of every kind, and write-ahead logs that hold them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from paxos_engine.roles.effects import (

@@ -1,7 +1,5 @@
 """Crash-point testing: kill a process at any device call, then lose any unsynced changes."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """What operators and their tools do to a folder with logs while it is in use."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Synced data survives a kill or a power cut at any point."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path

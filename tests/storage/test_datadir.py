@@ -1,7 +1,5 @@
 """A data directory identifies its cluster, never destroys data, and tolerates a broken node."""
 
-from __future__ import annotations
-
 import dataclasses
 import errno
 import fcntl

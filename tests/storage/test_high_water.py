@@ -1,7 +1,5 @@
 """A node whose log is below its high-water mark reports it, and neither votes nor leads."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

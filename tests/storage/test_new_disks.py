@@ -1,7 +1,5 @@
 """A data directory numbers its disks, and never takes a replaced or half-made one for a voter."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from contextlib import closing

@@ -1,7 +1,5 @@
 """An open log notices when its next start would not find what it has synced."""
 
-from __future__ import annotations
-
 import errno
 import os
 import random

@@ -1,7 +1,5 @@
 """The WAL: recovery after a clean stop, a torn write, bit rot or a disk error."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

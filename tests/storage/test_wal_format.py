@@ -1,7 +1,5 @@
 """The verdict on each kind of damage, on logs in memory; `test_wal.py` tries every offset."""
 
-from __future__ import annotations
-
 import tracemalloc
 
 import pytest

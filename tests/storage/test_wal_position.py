@@ -1,7 +1,5 @@
 """Where a log goes on, and what it reports, after syncs, restarts and wipes."""
 
-from __future__ import annotations
-
 import os
 from contextlib import closing
 from pathlib import Path

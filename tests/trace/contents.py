@@ -1,7 +1,5 @@
 """Turns any object into plain values, to compare views and their copies."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Mapping
 from typing import Any

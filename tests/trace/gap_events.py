@@ -1,7 +1,5 @@
 """Scripted events of a leader with holes in its log."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView, Entry
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.history.syncing_replica import MAX_HOLES_REPORTED

@@ -1,7 +1,5 @@
 """Builds short runs and single incidents, for the tests of `trace/view/incidents`."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from paxos_engine import ClusterView

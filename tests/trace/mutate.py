@@ -1,7 +1,5 @@
 """Random trace mutations: one event is removed, duplicated or altered."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 Process n holds the nodes An and Ln. The client C1 has a process of its own.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 import random

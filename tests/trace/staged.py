@@ -1,7 +1,5 @@
 """Drives pure roles with manual message delivery and writes the trace that a driver would."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The archive returns any range of entries, with a `Skipped` for each hole."""
 
-from __future__ import annotations
-
 import itertools
 
 from paxos_engine.roles.events import Entry, Failed, Skipped

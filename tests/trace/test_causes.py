@@ -1,7 +1,5 @@
 """A trace records the cause of each message, and state changes that send no message."""
 
-from __future__ import annotations
-
 import socket
 
 from paxos_engine import ClusterConfig

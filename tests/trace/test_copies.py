@@ -1,7 +1,5 @@
 """A copy of a view equals the original and is independent of it."""
 
-from __future__ import annotations
-
 from collections import OrderedDict, deque
 from typing import Any
 

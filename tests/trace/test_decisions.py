@@ -1,7 +1,5 @@
 """A trace marks a value as chosen at the vote that makes it durable on a quorum."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.events import (

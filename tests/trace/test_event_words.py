@@ -1,7 +1,5 @@
 """Events are told in sentences, and what a trace lacks is counted in full."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """Logs are read as ordinary loggers write them, and nothing relevant is skipped in silence."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -6,8 +6,6 @@ there. A new event or message adds its fields and an example, and a new field of
 needs a default, because older recordings lack it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

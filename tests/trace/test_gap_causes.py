@@ -1,7 +1,5 @@
 """The gap pane names the one fault that a test has put between a backup and the other nodes."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterConfig, TraceLevel

@@ -1,7 +1,5 @@
 """One catch-up is one range, which crowds out neither a no-op nor a value that was found."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles import events as ev

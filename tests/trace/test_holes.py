@@ -1,7 +1,5 @@
 """A long gap is shown with its true range and count, though only its first holes have events."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

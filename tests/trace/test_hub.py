@@ -1,7 +1,5 @@
 """The trace hub: all readers see one order, and learn how many entries they missed."""
 
-from __future__ import annotations
-
 import threading
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """When each cause was in force, and how a wait is divided among them."""
 
-from __future__ import annotations
-
 import random
 from itertools import pairwise
 from math import inf

@@ -1,7 +1,5 @@
 """What is wrong with a cluster at one moment, and which of its faults hold commands up."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles import events as ev

@@ -1,7 +1,5 @@
 """What one incident keeps of its effects, and which nodes and moments it concerns."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.trace.view.incidents.incident import (

@@ -1,7 +1,5 @@
 """Which incidents a person counts as one, and what the joined one says."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.trace.view.incidents.headlines import TOGETHER_SECONDS, headlines

@@ -1,7 +1,5 @@
 """Every kind of fault has a row in the table, and all that the row refers to exists."""
 
-from __future__ import annotations
-
 from dataclasses import fields
 
 import pytest

@@ -1,7 +1,5 @@
 """What only time shows: long queues, standstills, overdue instances and silent nodes."""
 
-from __future__ import annotations
-
 from math import inf, nan
 
 import pytest

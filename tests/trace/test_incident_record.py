@@ -1,7 +1,5 @@
 """What the record notes about instances, takeovers, gaps and waits, and what it forgets."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterView

@@ -1,7 +1,5 @@
 """The sentences and labels of incidents, from incidents that are built by hand."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.trace.view.incidents.incident import Effects, PrimaryChange

@@ -1,7 +1,5 @@
 """The record of incidents, and its words. Random runs are in test_stretch_causes.py."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Instances evicted from the view are read back from the recording."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The compact collections of instances agree with a plain set and a plain dict."""
 
-from __future__ import annotations
-
 import random
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The JSON encoding of trace entries, as docs/reference/trace-format.md defines it."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from typing import Any

@@ -1,7 +1,5 @@
 """The msgspec decoder accepts only what the general decoder accepts, with the same result."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

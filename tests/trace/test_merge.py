@@ -1,7 +1,5 @@
 """Simulated runs are split into one stream per node, disturbed, merged again and checked."""
 
-from __future__ import annotations
-
 import functools
 import math
 import random

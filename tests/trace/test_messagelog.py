@@ -1,7 +1,5 @@
 """The message log's display of coalesced messages."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.messages import Accepts, Decision, Message, Replies, Reply, Requests
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from paxos_engine.trace.view.messagelog import LogLine

@@ -3,8 +3,6 @@
 They report the same violation at the same line, or none: not every mutation breaks a rule.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import islice
 from pathlib import Path

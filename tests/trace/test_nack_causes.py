@@ -1,7 +1,5 @@
 """Nothing says that an acceptor has promised a number under which it has only voted."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec import structs
 

@@ -1,7 +1,5 @@
 """Replacing a file: readers keep the old one, and the new one has a single writer."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The long promises of a takeover do not stay in the checkpoints for ever."""
 
-from __future__ import annotations
-
 import io
 import pickle
 from types import FunctionType

@@ -1,7 +1,5 @@
 """`PagedMap` and its copies behave like fully copied dictionaries."""
 
-from __future__ import annotations
-
 import random
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """`PinnedFile` keeps reading the file that it opened, even if the path is replaced."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from threading import Thread

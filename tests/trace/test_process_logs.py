@@ -1,7 +1,5 @@
 """The files of several processes are merged by their messages, whatever their clocks say."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """The order of files, and of the lines between them, is found whatever way they are read in."""
 
-from __future__ import annotations
-
 from itertools import permutations
 
 import pytest

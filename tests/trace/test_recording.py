@@ -1,7 +1,5 @@
 """Recording a trace to a file and reading it back."""
 
-from __future__ import annotations
-
 import json
 import threading
 from pathlib import Path

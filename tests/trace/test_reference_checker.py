@@ -3,8 +3,6 @@
 Where they differ, `docs/reference/trace-format.md` and `reference_rules.md` decide.
 """
 
-from __future__ import annotations
-
 import ast
 import json
 import re

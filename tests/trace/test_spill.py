@@ -1,7 +1,5 @@
 """Spilled bytes come back whole, and their space is reused."""
 
-from __future__ import annotations
-
 import errno
 import os
 import random

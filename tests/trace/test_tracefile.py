@@ -1,7 +1,5 @@
 """`TraceFile` reads from any position, compressed or not, and while the file grows."""
 
-from __future__ import annotations
-
 import gzip
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The labels of values in the screen's columns."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.values import NOOP, Batch, Command
 from paxos_engine.trace.value_text import words
 

@@ -1,7 +1,5 @@
 """`ClusterView`: folding a trace into the state that the screen shows."""
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import (
     Accept,

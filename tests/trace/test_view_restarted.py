@@ -1,7 +1,5 @@
 """`ClusterView` of a restarted cluster: history from before the trace began."""
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import NOOP

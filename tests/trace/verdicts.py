@@ -1,7 +1,5 @@
 """Has a trace judged by the engine's checker and by the independent one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from paxos_engine import SafetyChecker

@@ -1,7 +1,5 @@
 """Feeds scripted events to a `ClusterView`."""
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_engine.trace.view.cluster import ClusterView

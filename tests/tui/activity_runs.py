@@ -1,7 +1,5 @@
 """Builds traces with commands and faults at given times, for the tests of the activity chart."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Self
 

@@ -1,7 +1,5 @@
 """A fake clock for tests of the console's timing."""
 
-from __future__ import annotations
-
 
 class Clock:
     """A clock that is set by hand, in seconds."""

@@ -1,7 +1,5 @@
 """Runs the command line in-process, which saves the import time of a subprocess."""
 
-from __future__ import annotations
-
 import gc
 import sys
 from contextlib import nullcontext, redirect_stderr, redirect_stdout

@@ -1,7 +1,5 @@
 """Shared fixtures of the console's tests."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import closing

@@ -3,8 +3,6 @@
 It never repaints the console. What a test sees, a key or the frame timer has decided to paint.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """A terminal that keeps the glyph and the style of each cell."""
 
-from __future__ import annotations
-
 from rich.cells import cell_len
 from rich.style import Style
 from textual._compositor import ChopsUpdate, LayoutUpdate

@@ -1,7 +1,5 @@
 """A test driver for the lab's screen."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any

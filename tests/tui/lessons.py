@@ -1,7 +1,5 @@
 """The built-in course, the keys that solve it, and its lessons opened at any stage."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from paxos_engine.lab import Lab

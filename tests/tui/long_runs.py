@@ -1,7 +1,5 @@
 """Makes a short live run behave like one of hours, by shrinking the console's caches."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterConfig
 from paxos_engine.journal.checkpoints import PACKED_SPACING_RATIO
 from paxos_engine.trace.store import archive

@@ -1,7 +1,5 @@
 """Builds the console in each of its modes, and hands it to a random user."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import ExitStack, asynccontextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A seeded user who presses, clicks, pastes and resizes at random, whatever the layout."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Iterator

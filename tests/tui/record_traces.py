@@ -3,8 +3,6 @@
 Each is what a real cluster did, cut where the state of interest is reached.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

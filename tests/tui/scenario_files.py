@@ -1,7 +1,5 @@
 """Writes scenario files, as a user would."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

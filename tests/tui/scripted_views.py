@@ -1,7 +1,5 @@
 """Builds a `ClusterView` from a few scripted events."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView, Entry, Event
 from paxos_engine.roles import events as ev
 

@@ -1,7 +1,5 @@
 """Runs a program on a pseudo terminal, types into it and reads its output."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import pty

@@ -1,7 +1,5 @@
 """The command line without a terminal: output and exit codes."""
 
-from __future__ import annotations
-
 import json
 import signal
 import socket

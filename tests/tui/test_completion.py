@@ -1,7 +1,5 @@
 """Tab completion, which docs/reference/command-line.md describes."""
 
-from __future__ import annotations
-
 import pytest
 from click.testing import CliRunner
 

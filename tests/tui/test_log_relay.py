@@ -1,7 +1,5 @@
 """Neither `up` nor a node waits for the reader of the log, which still gets every line."""
 
-from __future__ import annotations
-
 import os
 import random
 import re

@@ -1,7 +1,5 @@
 """Process I/O: pipes, other encodings, a full disk, a broken pipe and a deleted working folder."""
 
-from __future__ import annotations
-
 import gzip
 import os
 import select

@@ -1,7 +1,5 @@
 """Lessons and narration are shown as text in any script, without control characters."""
 
-from __future__ import annotations
-
 import random
 import unicodedata
 

@@ -1,7 +1,5 @@
 """A scenario's answer is about the right rules, and each view says so under a wrong one."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

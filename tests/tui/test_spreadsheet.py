@@ -1,7 +1,5 @@
 """Text in a CSV file stays text."""
 
-from __future__ import annotations
-
 import csv
 import io
 

@@ -1,7 +1,5 @@
 """Untrusted text is displayed faithfully and cannot control the terminal."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Going to a moment of a recording reads only that far, and long work shows its true share."""
 
-from __future__ import annotations
-
 import contextlib
 import gzip
 import io

@@ -3,8 +3,6 @@
 Textual takes an event loop, but no clock: it imports `time.monotonic` into its own modules.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Checks that a lesson shows no word, sign or key before the course has introduced it."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

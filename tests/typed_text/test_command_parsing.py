@@ -1,7 +1,5 @@
 """Typed text becomes the command that was meant, or is refused with the reason."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Newly typed text is refused where it is ambiguous, while stored text keeps its meaning."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Callable, Iterator

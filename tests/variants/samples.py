@@ -1,7 +1,5 @@
 """Safe and unsafe variants, each with the reason for its label. They are model-labelled."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from msgspec.structs import replace

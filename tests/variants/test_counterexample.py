@@ -1,7 +1,5 @@
 """The steps of a counterexample have every message that it needs, and fold what repeats."""
 
-from __future__ import annotations
-
 import random
 import re
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """A variant that loops is stopped, with its line."""
 
-from __future__ import annotations
-
 import signal
 
 import pytest

@@ -1,7 +1,5 @@
 """Code of a variant that never runs is reported before the search."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

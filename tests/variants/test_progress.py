@@ -1,7 +1,5 @@
 """The progress display of a search names its stage and that stage's total."""
 
-from __future__ import annotations
-
 import re
 import sys
 

@@ -1,7 +1,5 @@
 """Scenarios and lessons judge a variant by its outcomes."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

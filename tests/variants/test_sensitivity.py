@@ -1,7 +1,5 @@
 """How much the whole search finds, as `docs/reference/variants.md` reports it."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """A page of `paxos-tui serve` in headless Chromium."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """Starts `paxos-tui serve`, and visits it with a WebSocket client."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """A page on a phone in headless Chromium, used with fingers only."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from contextlib import asynccontextmanager

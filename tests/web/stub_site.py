@@ -1,7 +1,5 @@
 """The server in the test's own process, with a stand-in for the consoles."""
 
-from __future__ import annotations
-
 import json
 import sys
 from contextlib import asynccontextmanager

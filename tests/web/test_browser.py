@@ -1,7 +1,5 @@
 """The page in real Chromium. Its screenshots stay in the test's folder: see `--basetemp`."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.browser.chromium import CHROMIUM, chromium

@@ -1,7 +1,5 @@
 """A touch screen gets the buttons of the present view."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from contextlib import asynccontextmanager

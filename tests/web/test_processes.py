@@ -1,7 +1,5 @@
 """The real server with real consoles, visited through a WebSocket."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import resource

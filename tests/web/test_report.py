@@ -1,7 +1,5 @@
 """`paxos-tui serve --report`, and the command's refusals."""
 
-from __future__ import annotations
-
 import csv
 import io
 import json

@@ -1,7 +1,5 @@
 """The page's reconnecting, tested without a browser."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Access, identity and limits of the server, with a stand-in for the consoles."""
 
-from __future__ import annotations
-
 import json
 import re
 import socket

@@ -1,7 +1,5 @@
 """The parts of textual-serve on which the server relies are still those that were read."""
 
-from __future__ import annotations
-
 import hashlib
 from pathlib import Path
 

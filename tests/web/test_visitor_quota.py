@@ -1,7 +1,5 @@
 """Each visitor of `serve` gets a small share of the server's temporary folder."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Short handwritten traces, their evidence, and the text of their explanations."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from paxos_engine import ClusterView, Entry, Event, Evidence, Explanation

@@ -1,7 +1,5 @@
 """The test oracle: checks each sentence of an explanation against the raw events."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.why.event import without_opening

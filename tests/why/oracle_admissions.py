@@ -1,7 +1,5 @@
 """Oracle checks for sentences about a new disk."""
 
-from __future__ import annotations
-
 import math
 from typing import TypeVar
 

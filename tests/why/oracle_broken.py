@@ -1,7 +1,5 @@
 """Oracle checks for sentences about a broken rule, computed from the raw events."""
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NoOp, commands_of
 from tests.why.oracle_instances import SentenceFields, confirms, reports

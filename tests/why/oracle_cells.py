@@ -1,7 +1,5 @@
 """Oracle checks for sentences about one node's state for one instance."""
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept, Accepts
 from tests.why.oracle_instances import SentenceFields, confirms

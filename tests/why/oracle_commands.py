@@ -1,7 +1,5 @@
 """Oracle checks for sentences about a command, a takeover or a refusal."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Compares the numbers, instances and values in a sentence with those of raw messages."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """Oracle checks for sentences about what has reached a leader, computed from the raw events."""
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Nack, Promise
 from tests.why.oracle_instances import SentenceFields, confirms

@@ -3,8 +3,6 @@
 A check sees only the sentence's `given` fields, and no other state of the explanation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any, Final, TypeAlias
 

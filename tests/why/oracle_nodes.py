@@ -3,8 +3,6 @@
 "It" refers to the subject of the explanation's first sentence, so `given` includes that subject.
 """
 
-from __future__ import annotations
-
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import PreVote, PreVoteReply
 from paxos_engine.roles.values import MAX_INSTANCE, ProposalNumber

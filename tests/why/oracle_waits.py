@@ -3,8 +3,6 @@
 Reachability comes from the faults that the network's own fault plan gives to a datagram.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from functools import partial

@@ -1,7 +1,5 @@
 """Asks for explanations at moments of a trace, and has the oracle judge them."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TypeAlias

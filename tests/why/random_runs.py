@@ -1,7 +1,5 @@
 """Traces of random simulated runs, for the explanations to explain."""
 
-from __future__ import annotations
-
 from paxos_engine import Entry
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.simulation.swarm import generate_plan

@@ -1,7 +1,5 @@
 """A simulated cluster for injecting faults and applying the remedies that explanations offer."""
 
-from __future__ import annotations
-
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.node.inputs import Call
 from paxos_engine.roles.assembly.config import ProtocolConfig

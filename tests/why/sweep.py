@@ -3,8 +3,6 @@
 `python -m tests.why.sweep` prints the distinct sentences, for reading.
 """
 
-from __future__ import annotations
-
 import contextlib
 import random
 import re

@@ -3,8 +3,6 @@
 The oracle checks what each kind of sentence is meant to say. This test reads the words.
 """
 
-from __future__ import annotations
-
 import contextlib
 import random
 import re

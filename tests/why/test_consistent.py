@@ -1,7 +1,5 @@
 """The sentences of an explanation agree with each other, and with the rest of the screen."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Command, explain_event, explain_instance

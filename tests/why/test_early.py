@@ -1,7 +1,5 @@
 """What is said of a command that was chosen too early, or that the primary holds."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Command, explain_command, explain_event

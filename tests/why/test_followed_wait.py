@@ -1,7 +1,5 @@
 """The explanation of a blocked command stays true while the cluster goes on."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

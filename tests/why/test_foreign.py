@@ -1,7 +1,5 @@
 """Of another program, explanations say only what its log shows."""
 
-from __future__ import annotations
-
 from paxos_engine import (
     ClusterView,
     Evidence,

@@ -1,7 +1,5 @@
 """Each scenario's explanations match its golden file; see `write_golden.py`."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.scenarios import Scenario, shipped_scenarios

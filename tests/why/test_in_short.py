@@ -1,7 +1,5 @@
 """The status line's short reasons for waiting commands and blocked compaction."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import NOOP, why_kept, why_pending

@@ -1,7 +1,5 @@
 """What the explanations, the status line and the ladder say about a new disk."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterView, Entry, Evidence, Explanation, Lab, Ladder, explain_node

@@ -1,7 +1,5 @@
 """The ids of messages are opaque: explanations are the same under any other ids."""
 
-from __future__ import annotations
-
 import json
 import re
 

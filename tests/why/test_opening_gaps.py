@@ -1,7 +1,5 @@
 """Enter on a gap says how a leader has fetched what it missed."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The exact words of openings on short traces. The oracle accepts any true sentence, or none."""
 
-from __future__ import annotations
-
 import re
 from unittest.mock import Mock
 

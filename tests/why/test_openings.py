@@ -1,7 +1,5 @@
 """An explanation begins with what is selected: any row, any item of the lab, any event."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 from collections import defaultdict

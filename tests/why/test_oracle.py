@@ -1,7 +1,5 @@
 """Every explanation can be produced at any moment of a run, and the oracle confirms it."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Explanations of a node's status, a command's outcome and a nack."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """After random faults, applying the suggested remedies gets every command answered."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

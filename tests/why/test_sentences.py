@@ -1,7 +1,5 @@
 """The sentence templates, and how they quote user text."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.values import NOOP, Batch, Command, Value

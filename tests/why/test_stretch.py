@@ -1,7 +1,5 @@
 """The explanation of a stretch. Its counts in random runs are in test_stretch_counts.py."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """With events missing, the view and the explanations never contradict the complete run."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """A violation is explained in a dozen plain lines, with its evidence."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

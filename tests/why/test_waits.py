@@ -4,8 +4,6 @@ Each cause is produced in a simulated cluster. The command must stay unanswered 
 remedy is applied, and then be answered. The oracle also checks each sentence.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from importlib import resources
 from typing import NamedTuple

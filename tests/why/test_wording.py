@@ -1,7 +1,5 @@
 """Explanations fit the rules in force, the textbook case, and what each leader has heard."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 import pytest

@@ -3,8 +3,6 @@
 This module is independent of `paxos_engine.why` and of the views that it uses.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Sequence

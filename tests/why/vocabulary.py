@@ -1,7 +1,5 @@
 """The words that an explanation must not use in the textbook case, or under a wrong rule."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

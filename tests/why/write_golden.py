@@ -5,8 +5,6 @@ python -m tests.why.write_golden
 A test compares against the files in `golden/`. Review their diff before committing.
 """
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator
 from pathlib import Path

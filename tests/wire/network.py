@@ -1,7 +1,5 @@
 """Three pumps on loopback ports, and messages to send between them."""
 
-from __future__ import annotations
-
 import select
 import socket
 

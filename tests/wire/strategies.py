@@ -1,7 +1,5 @@
 """Hypothesis strategies for all messages, and builders for datagrams with arbitrary content."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from hashlib import blake2b, sha256
 from typing import Any

@@ -1,7 +1,5 @@
 """The datagram codec: messages survive a round trip unchanged."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 

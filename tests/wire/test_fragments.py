@@ -1,7 +1,5 @@
 """Long messages arrive even if the system only sends short datagrams."""
 
-from __future__ import annotations
-
 import errno
 import socket
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Message pumps over real sockets: sending, receiving, errors and injected faults."""
 
-from __future__ import annotations
-
 import select
 from collections import Counter, deque
 from collections.abc import Callable, Iterator
@@ -304,7 +302,7 @@ def run_of_free_ports(count: int) -> int:
             base = int(sock.getsockname()[1])
         try:
             sockets = bind_ports(count, base)
-        except (PortInUse, ValueError):
+        except PortInUse, ValueError:
             continue
         for sock in sockets:
             sock.close()

@@ -1,7 +1,5 @@
 """The codec refuses datagrams that are malformed or not from a cluster member."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from hashlib import blake2b, sha256
 from typing import Any

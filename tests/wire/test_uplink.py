@@ -1,7 +1,5 @@
 """An uplink shares its bandwidth, keeps each connection in order, and has a finite queue."""
 
-from __future__ import annotations
-
 from paxos_engine.faults.bandwidth import Bandwidth
 from paxos_engine.wire.uplink import PACKET_OVERHEAD, Uplink
 

@@ -1,7 +1,5 @@
 """The invariants, as the checks declare them."""
 
-from __future__ import annotations
-
 import textwrap
 
 from docs.tools.markdown import bullet

@@ -1,7 +1,5 @@
 """The tables of reference/keys.md, from the tables that also bind the keys."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The overview of the source: its main parts, and how large each is."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Final, NamedTuple

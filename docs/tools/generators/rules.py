@@ -1,7 +1,5 @@
 """The rules of the Promela model, and the wrong rules of the program."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The tables of the pages about the course, the grader and the browser."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterable, Mapping, Sequence

@@ -8,8 +8,6 @@ Finding a cause changes the verdict to "not checked", never to "safe". A real vi
 once the logging is corrected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 

@@ -3,8 +3,6 @@
 Memory: the last one to two `GENERATION_SIZE` messages.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """A violation that a format error may have caused, with queries over its log."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import takewhile

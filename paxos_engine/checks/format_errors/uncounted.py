@@ -6,8 +6,6 @@ is a format error only if its acceptor's syncs cannot be right, or if the verdic
 Memory: the votes that are not durable yet.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Final

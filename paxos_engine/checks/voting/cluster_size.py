@@ -1,7 +1,5 @@
 """The number of acceptors and the quorum of a plain log, which has no header to state them."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from paxos_engine.trace.recording.forms import quoted

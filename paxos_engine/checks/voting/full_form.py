@@ -4,8 +4,6 @@ Memory: that of `VotingRules`, the records that are not durable yet, and `MAX_RE
 values.
 """
 
-from __future__ import annotations
-
 import math
 from collections import OrderedDict
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ acceptors have not compacted. Packing loses nothing, because files that were joi
 back to every instance once for each node.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress

@@ -3,8 +3,6 @@
 The rules keep only hashes and positions, so the log is read again for this.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Sequence
 from itertools import takewhile

@@ -4,8 +4,6 @@ The log is read up to three times: to count its acceptors, to apply the rules, a
 lines that the report shows. Wrapped events cost more passes, as does each other way to read them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from itertools import chain

@@ -11,8 +11,6 @@ A log is safe or violated only if these open questions make no difference:
 - Does a field such as `slot` limit a promise that has neither?
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace

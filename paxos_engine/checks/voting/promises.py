@@ -1,7 +1,5 @@
 """What the voting rules remember of one acceptor, apart from single instances."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What the voting rules take in, and what they find."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple, TypeAlias
 
 from msgspec import Struct

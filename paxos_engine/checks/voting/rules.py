@@ -15,8 +15,6 @@ While the order of all records is known, they are checked as the records come. O
 for the end of the log, and even then a missing file could be their cause.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping

@@ -4,8 +4,6 @@ The nodes never wait for a collector. One that falls behind skips to the present
 once, so that their streams resume at the same time.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from collections import deque

@@ -4,8 +4,6 @@ Whatever a leader has applied was chosen, also if its disk is gone or new. Witho
 can tell whether more was chosen.
 """
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The file of a backup, which appears whole or not at all."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """Standard output as the target of a backup, which must get the backup and nothing else."""
 
-from __future__ import annotations
-
 import io
 import os
 import stat

@@ -1,7 +1,5 @@
 """Where the subscriptions of a connection fetch: on one event loop, or on greenlets."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Finds out for a waiting program whether too many nodes are broken for it to get an answer."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import threading

@@ -3,8 +3,6 @@
 A greenlet that blocks in ZeroMQ freezes all others. And unlike a thread, it survives a fork.
 """
 
-from __future__ import annotations
-
 import _thread
 import os
 import select

@@ -4,8 +4,6 @@ A machine that loses power closes no connection, so its silence looks like a slo
 asks only for positions, which adds next to nothing to a link that really is slow.
 """
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ As in NTP, the quickest message in each direction is assumed to have taken equal
 changes only the times that are shown, and the choice among events that are ready.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from typing import TypeAlias

@@ -6,8 +6,6 @@ incarnations, so a reader knows how many it has missed. Nothing is synced: a wri
 and an incarnation that does not end with the supervisor's `crashed` counts as incomplete.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import re

@@ -3,8 +3,6 @@
 Memory: a hash for each message that was sent, because a copy may arrive at any later time.
 """
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Iterable, Mapping

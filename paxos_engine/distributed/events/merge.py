@@ -5,8 +5,6 @@ among the events that are ready, so a wrong clock cannot make a correct run look
 comes before anything that may depend on missing events.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections import deque

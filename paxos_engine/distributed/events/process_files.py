@@ -1,7 +1,5 @@
 """Groups log files by process: one that restarts may have begun a new file each time."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from itertools import pairwise

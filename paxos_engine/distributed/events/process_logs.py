@@ -1,7 +1,5 @@
 """Reads the logs of several processes, each in its own files, as one recording."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Creates a cluster: assigns addresses to its nodes, and writes the cluster file and the key."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import secrets

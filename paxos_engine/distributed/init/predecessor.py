@@ -1,7 +1,5 @@
 """The stopped cluster that `init --from` reads: one of processes, or a `--data-dir`."""
 
-from __future__ import annotations
-
 import shlex
 from abc import ABC, abstractmethod
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 This is phase 1 with files in place of messages. No promise is needed, as no node runs again.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -5,8 +5,6 @@ sender whose disk is superseded, and stops if its own is. `replace` stores a num
 quorum of acceptors knows, before it touches the log.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Lets a node report a write that hangs, while its only other thread waits for that write."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The service port of a leader, which serves the history to subscribers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -8,8 +8,6 @@ Each check opens a new connection, so it shows where the address leads now. Behi
 an older connection to the peer port may still lead to the wrong node.
 """
 
-from __future__ import annotations
-
 import contextlib
 import time
 from typing import Final

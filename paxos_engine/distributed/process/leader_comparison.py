@@ -1,7 +1,5 @@
 """Tells a client node that the leaders got different results, so that it refuses commands."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Final
 

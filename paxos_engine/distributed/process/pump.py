@@ -1,7 +1,5 @@
 """The pump of a node process: the usual datagrams, carried by ZeroMQ instead of UDP."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final

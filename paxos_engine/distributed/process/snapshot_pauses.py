@@ -4,8 +4,6 @@ Its only thread sends no heartbeats meanwhile. So it tells the other leaders bef
 hold their election timers. This affects only when a leader takes over, never what is chosen.
 """
 
-from __future__ import annotations
-
 import ctypes
 import time
 from collections.abc import Callable

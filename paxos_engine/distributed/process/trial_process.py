@@ -1,7 +1,5 @@
 """The program of the process in which a supervisor tries a user's state machine."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

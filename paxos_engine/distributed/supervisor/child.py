@@ -1,7 +1,5 @@
 """The supervisor's handle on one node: starts, watches, kills and restarts its process."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import math
@@ -267,7 +265,7 @@ class Child:
         while self.channel is not None and self.channel.poll():
             try:
                 report = msgspec.msgpack.decode(self.channel.recv_bytes(), type=NodeStatus)
-            except (EOFError, OSError):
+            except EOFError, OSError:
                 self._close_channel()
                 return
             if report.hanging_disk:  # from its watchdog, while the node itself is silent

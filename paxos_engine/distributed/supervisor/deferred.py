@@ -1,7 +1,5 @@
 """Requests that wait for a disk, while the supervisor's loop serves the others."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import socket

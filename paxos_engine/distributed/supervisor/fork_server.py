@@ -5,8 +5,6 @@ and never imports the user's state machine, so each node loads the current file.
 supervisor's socket closes, it kills the nodes: one that is stuck or stopped would not notice.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import gc
@@ -143,7 +141,7 @@ def _set_command_line(command: list[str]) -> None:
     try:
         fields = Path("/proc/self/stat").read_bytes().rpartition(b")")[2].split()
         start, end = map(int, fields[45:47])  # arg_start and arg_end in proc(5)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return  # `status` still shows the pid of each node
     text = b"\0".join(map(os.fsencode, command))
     if start < end:

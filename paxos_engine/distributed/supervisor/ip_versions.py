@@ -1,7 +1,5 @@
 """Compares the IP version of `--listen` with that of the address which the others dial."""
 
-from __future__ import annotations
-
 import ipaddress
 import logging
 import time

@@ -1,7 +1,5 @@
 """The supervisor's side of the fork server: starts node processes, and learns how they end."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os
@@ -114,7 +112,7 @@ class Launcher:
         connection.settimeout(timeout)
         try:
             data = connection.recv(NOTICE.size)  # notices are too short to be split
-        except (BlockingIOError, TimeoutError):
+        except BlockingIOError, TimeoutError:
             return None
         except ConnectionError:
             data = b""

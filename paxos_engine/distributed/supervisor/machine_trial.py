@@ -1,7 +1,5 @@
 """Tries a user's state machine in a process of its own, because a supervisor never imports it."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -1,7 +1,5 @@
 """What a supervisor does with one node's files. None of it makes the supervisor's loop wait."""
 
-from __future__ import annotations
-
 import logging
 import math
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The checks before a supervisor starts any node or creates any disk."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import ipaddress

@@ -1,7 +1,5 @@
 """Measures how long a node has been silent, without counting the supervisor's own delays."""
 
-from __future__ import annotations
-
 from typing import Final
 
 MAX_STEP_SECONDS: Final = 0.5

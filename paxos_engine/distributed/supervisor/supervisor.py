@@ -1,7 +1,5 @@
 """The supervisor: runs this machine's nodes as child processes, and serves their control ports."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import math
@@ -196,7 +194,7 @@ class Supervisor:
                     files.preflight = partial(check, [store])
             preflight.check_not_retired(spec)
             preflight.check_addresses(spec, self.names)
-        except (InUse, PortInUse):
+        except InUse, PortInUse:
             preflight.check_not_held(spec, self._key, self.names)
             raise
         check(usable)

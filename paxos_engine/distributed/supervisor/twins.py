@@ -5,8 +5,6 @@ A port that is in use does not prevent that, because any machine can bind it wit
 So both commands first ask at the node's public address.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Collection, Mapping
 from typing import Final

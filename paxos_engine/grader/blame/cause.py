@@ -1,7 +1,5 @@
 """Finds the cause of any counterexample."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from typing import Final

@@ -1,7 +1,5 @@
 """Queries a counterexample: who sent and got what, and what a node would have done otherwise."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import cache
 from typing import NamedTuple

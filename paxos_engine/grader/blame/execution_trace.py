@@ -3,8 +3,6 @@
 This rests on names and on the text of values, so it is a good guess. It never changes a verdict.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence

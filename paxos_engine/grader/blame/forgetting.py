@@ -1,7 +1,5 @@
 """Finds out why a crash has made a node forget what it had sent."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of

@@ -1,7 +1,5 @@
 """Blames a statement without effect, such as `==` for `=`, for what it should have changed."""
 
-from __future__ import annotations
-
 from paxos_engine.grader.blame.evidence import Cause, Evidence, lines_of
 from paxos_engine.grader.blame.execution_trace import ExecutionTrace, Point
 from paxos_engine.grader.blame.statements import Idle, Statements, is_attribute

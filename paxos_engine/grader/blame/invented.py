@@ -1,7 +1,5 @@
 """Finds where a chosen value that nobody has asked for comes from, in either exercise."""
 
-from __future__ import annotations
-
 import re
 
 from paxos_engine.grader.alone.rules import FirstBreach, Rule

@@ -1,7 +1,5 @@
 """Finds what a proposer has kept from an earlier attempt or phase, and where to reset it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from typing import Final

@@ -4,8 +4,6 @@ An attribute is named ".name", whatever object has it, and so is the key in `sta
 A function's `return` writes its name.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import re

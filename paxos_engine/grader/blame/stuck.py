@@ -1,7 +1,5 @@
 """Says what is missing in a stuck counterexample, and which line is to blame."""
 
-from __future__ import annotations
-
 import re
 from itertools import chain, pairwise, product
 from typing import Final

@@ -4,8 +4,6 @@ Some code adds those that answer, some removes them from those that are missing,
 their entry in a dict. So a name in a collection means nothing until an answer shows the way.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Final, TypeAlias

@@ -1,7 +1,5 @@
 """Finds the cause of an unsafe counterexample, beginning at the step that first breaks a rule."""
 
-from __future__ import annotations
-
 import re
 from itertools import product
 from typing import Final

@@ -4,8 +4,6 @@ A fault within the first slot may get its line from `guesses.py`. A command that
 for gets it from `blame/invented.py`. Otherwise only the messages count, and no line is named.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Final
 

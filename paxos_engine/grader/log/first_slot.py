@@ -1,7 +1,5 @@
 """Shows the first slot of a log as a Paxos for one value, to which the rules for nodes apply."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 from typing import Any, Final

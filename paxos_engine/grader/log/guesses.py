@@ -5,8 +5,6 @@ attempt to the next than a proposer does, so the answer can mislead. A guess is 
 if the counterexample's own messages bear it out.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.grader.alone.rules import FirstBreach, Rule

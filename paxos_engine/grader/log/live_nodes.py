@@ -4,8 +4,6 @@ Nothing is copied, compared, repeated or memoised, so a call costs a fraction of
 Nothing here is trusted either: a run counts only once the `Runner` has played it again.
 """
 
-from __future__ import annotations
-
 import marshal
 import sys
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Both ends of a live run: the child makes it, and the parent replays it if it looks wrong."""
 
-from __future__ import annotations
-
 from dataclasses import astuple
 from typing import TYPE_CHECKING, Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds the steps of a counterexample that repeat earlier ones for other commands and slots."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Sequence
 from typing import Final, NamedTuple
 

@@ -7,8 +7,6 @@ its class, not in a method that `__init__` calls. And the first 16 items of a co
 whether all of them are immutable.
 """
 
-from __future__ import annotations
-
 import random
 from array import array
 from collections import deque

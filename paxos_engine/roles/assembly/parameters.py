@@ -1,7 +1,5 @@
 """The sizes, limits and modes with which the roles run."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from functools import lru_cache
 

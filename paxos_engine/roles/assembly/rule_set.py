@@ -1,7 +1,5 @@
 """`RuleSet`: the rules in force, which are the right ones, a wrong rule, or a user's own."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.assembly.config import RIGHT, Rules

@@ -1,7 +1,5 @@
 """`Variant`: rules in which a user has replaced some classes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules

@@ -8,8 +8,6 @@ Replies give no early warning of socket buffer overflow, which drops many datagr
 makes every sender retransmit. So the bytes in flight have a fixed limit that fits the buffers.
 """
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

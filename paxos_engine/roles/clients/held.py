@@ -4,8 +4,6 @@ Holding only saves instances: the log would skip such a command (`Session.is_ear
 command may be dropped, and its client then sends it again.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from typing import Final, NamedTuple
 

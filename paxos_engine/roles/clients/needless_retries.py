@@ -7,8 +7,6 @@ the first reply belongs to the first copy. TCP detects needless retransmissions 
 acknowledgements in the same way (RFC 3708).
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

@@ -11,8 +11,6 @@ A client cannot know that a short command has a large reply, so such a reply is 
 once.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final

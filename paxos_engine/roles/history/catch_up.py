@@ -4,8 +4,6 @@ A reply holds one page. With small values that is hundreds of entries, and apply
 longer than the round trip. With large values it is one or two, and the round trips take the time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

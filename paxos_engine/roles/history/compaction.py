@@ -5,8 +5,6 @@ return. A permanently lost leader could block compaction for ever, so it can be 
 the user can know that a leader is lost for good: a timeout never writes one off.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from paxos_engine.roles.messages import HeartbeatReply

@@ -4,8 +4,6 @@ The exact command `keys: PREFIX START` asks for the keys that begin with PREFIX,
 on. Its result has them in the exact form, after `keys:`, or after `more:` if others follow.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Collection
 from typing import Final

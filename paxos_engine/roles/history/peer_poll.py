@@ -1,7 +1,5 @@
 """Lets a leader that is cut off from the primary find out that it is behind."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.leading.election import LONGEST_SILENCE, Timing
 
 

@@ -1,7 +1,5 @@
 """A leader's own copy of the history: applies the log, takes snapshots and compacts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from paxos_engine.roles.assembly.parameters import Parameters

@@ -12,8 +12,6 @@ machine stand in for the empty one, because the two may share a file or an objec
 The check tests `type(value)`, because `isinstance` would make a lazy proxy load its target.
 """
 
-from __future__ import annotations
-
 import gc
 import inspect
 import re

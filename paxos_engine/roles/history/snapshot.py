@@ -4,8 +4,6 @@ That JSON holds the machine's state in base64. It is never built as a whole: a s
 bytes that the machine returned, and encodes the part that is being written or sent.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import json

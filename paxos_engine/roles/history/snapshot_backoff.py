@@ -4,8 +4,6 @@ A mistake in the state machine's `restore` fails every time, and each attempt co
 transfer. But the cause may pass, such as a lack of memory, so the leader never gives up.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 FIRST_DELAY: Final = 1.0

@@ -1,7 +1,5 @@
 """Catch-up: a leader that is behind fetches log entries or a snapshot from the other leaders."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from itertools import islice
 from typing import Final, NamedTuple

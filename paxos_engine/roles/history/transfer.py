@@ -4,8 +4,6 @@ The sender keeps the snapshot, and the log after it, while the peer asks. Under 
 snapshot would otherwise interrupt every transfer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

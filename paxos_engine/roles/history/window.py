@@ -3,8 +3,6 @@
 The receiver alone controls it. A peer simply answers each request with one message.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from itertools import islice

@@ -5,8 +5,6 @@ down, but the acceptors still choose one value ("Paxos Made Simple", 2.4). So an
 here may be wrong at any time. A *claim* is a leader's attempt to become primary.
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass
 from enum import Enum

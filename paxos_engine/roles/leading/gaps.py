@@ -1,7 +1,5 @@
 """Gaps in the log: the timer that makes a primary fill them, and the resulting event."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from paxos_engine.roles.events import GapFilled

@@ -1,7 +1,5 @@
 """The primary's heartbeat timer and its check for a live quorum (CheckQuorum in etcd's raft)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, Final
 

@@ -3,8 +3,6 @@
 Heartbeats that have waited in a queue are old news, so they are dated by their interval.
 """
 
-from __future__ import annotations
-
 import math
 
 from paxos_engine.roles.leading.election import NEWER_HEARTBEAT_MARGIN, Timing

@@ -12,8 +12,6 @@ A stall that has held up a poll may have held up the primary, or a rival's promi
 that begins late still lasts its usual time, and a candidate listens briefly after a repeated one.
 """
 
-from __future__ import annotations
-
 import math
 import random
 from enum import Enum

@@ -1,7 +1,5 @@
 """The primary's proposal pipeline: command queue, batching, and retransmission of proposals."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence

@@ -4,8 +4,6 @@ A phase 1 cannot be called off: once an acceptor has promised, the old number is
 needs more acceptors than phase 2, it would stop a primary that still chooses values.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from paxos_engine.roles.new_disks.disks import DiskTable

@@ -1,7 +1,5 @@
 """The primary's retransmission timer for each acceptor, with RTT samples taken from votes."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple, TypeAlias

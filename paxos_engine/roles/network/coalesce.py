@@ -5,8 +5,6 @@ answers, and the proposals of a primary for many instances share a message, beca
 of a command is that of its messages. Each is still handled, voted on and answered separately.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, starmap
 from typing import Any, Final, TypeAlias

@@ -10,8 +10,6 @@ what a client sends, so they need no rule of their own. `PageTimer` (`transfer_t
 second request for a page of a promise, a log or a snapshot by the time that the last pages took.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Mapping
 from enum import Enum

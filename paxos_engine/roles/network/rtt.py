@@ -6,8 +6,6 @@ Too long a timeout leaves a lossy network idle. So clients and primaries follow 
 1987).
 """
 
-from __future__ import annotations
-
 import random
 from typing import Final
 

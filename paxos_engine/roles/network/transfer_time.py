@@ -1,7 +1,5 @@
 """Estimates how long bytes take on a connection, apart from the delay that any message has."""
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

@@ -5,8 +5,6 @@ module checks the fields that a leader would act on immediately. Rounds and inst
 earlier ones are detected by `watermark.py`.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from paxos_engine.roles.history.snapshot import MAX_SNAPSHOT_BYTES

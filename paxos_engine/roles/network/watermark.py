@@ -7,8 +7,6 @@ raises the watermark by at most one step: a single bad message has little effect
 peers keep repeating is soon admitted.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 MAX_INSTANCE_JUMP: Final = 65_536

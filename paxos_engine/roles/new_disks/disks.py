@@ -5,8 +5,6 @@ disk is replaced. (The crash vector of Michael, Ports, Sharma and Szekeres, "Rec
 Objects Without Stable Storage", 2017.)
 """
 
-from __future__ import annotations
-
 from typing import Final, TypeAlias
 
 DiskTable: TypeAlias = tuple[tuple[str, int], ...]

@@ -1,7 +1,5 @@
 """The crash recovery rule: a node may rejoin only if its WAL has lost no synced record."""
 
-from __future__ import annotations
-
 
 class RecoveryCheck:
     """Checks the WAL that a node finds on restart; a wrong rule overrides the check."""

@@ -6,8 +6,6 @@ are in `__init__.py`. Rules 4 and 5 are applied in `phase_one.py`, and an accept
 `acceptor.py`.
 """
 
-from __future__ import annotations
-
 from paxos_engine.roles.effects import DisksRecord, Effects
 from paxos_engine.roles.events import Refused
 from paxos_engine.roles.history.compaction import SnapshotTracker

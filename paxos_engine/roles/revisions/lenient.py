@@ -1,7 +1,5 @@
 """The elections up to revision 4, in which all roles took old news for evidence."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from paxos_engine.roles.assembly.parameters import Parameters

@@ -1,7 +1,5 @@
 """The leader of revision 1 (up to version 0.3.0), as far as it differs from the next."""
 
-from __future__ import annotations
-
 from msgspec import structs
 
 from paxos_engine.roles.effects import Effects

@@ -1,7 +1,5 @@
 """How leaders fetched a snapshot or a log up to revision 2."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from paxos_engine.roles.effects import Effects

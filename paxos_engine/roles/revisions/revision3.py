@@ -1,7 +1,5 @@
 """The leaders up to revision 3 (version 0.7.0), as far as they differ from the next."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.revisions.lenient import LenientLeader, LenientPoll

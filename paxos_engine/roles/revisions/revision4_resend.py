@@ -3,8 +3,6 @@
 Recordings depend on every number here, so none is shared with the roles of today.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The roles up to revision 5 (version 0.9.0), as far as they differ from the next."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.clients.client import Outstanding, PaxosClient
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.leader import PaxosLeader

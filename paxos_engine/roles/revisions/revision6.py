@@ -1,7 +1,5 @@
 """The roles up to revision 6 (version 1.0.0), as far as they differ from the next."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.clients.client import Outstanding, PaxosClient
 from paxos_engine.roles.history.snapshot_backoff import SnapshotBackoff
 from paxos_engine.roles.leader import PaxosLeader

@@ -5,8 +5,6 @@ the class names, so these must not change. Scenarios and the explorer run a wron
 failure that the right one prevents. Robinson's toy Paxos had several of them ("Museum 2009").
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

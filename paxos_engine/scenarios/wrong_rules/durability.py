@@ -1,7 +1,5 @@
 """Wrong rules for what a node writes to disk and recovers after a crash."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from paxos_engine.roles.acceptor import PaxosAcceptor

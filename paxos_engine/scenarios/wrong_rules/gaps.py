@@ -1,7 +1,5 @@
 """Wrong rules for gaps in the log."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.effects import (
     Effects,
 )

@@ -1,7 +1,5 @@
 """Wrong rules for replacing a lost disk."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.leader import PaxosLeader

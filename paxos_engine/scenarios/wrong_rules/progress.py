@@ -3,8 +3,6 @@
 Each is a small subclass that overrides one rule, and is listed in `WRONG_RULES`.
 """
 
-from __future__ import annotations
-
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.effects import (
     Effects,

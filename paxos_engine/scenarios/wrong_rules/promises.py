@@ -1,7 +1,5 @@
 """Wrong rules for how an acceptor keeps its promises and reports its votes."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.messages import Accept, AcceptedReport, Prepare

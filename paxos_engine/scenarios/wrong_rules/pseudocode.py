@@ -1,7 +1,5 @@
 """Each wrong rule as pseudocode, next to the line that it replaces. Lessons show it."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 

@@ -1,7 +1,5 @@
 """Wrong rules for the size of a quorum and for counting its members."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Any
 

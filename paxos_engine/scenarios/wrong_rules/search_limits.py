@@ -1,7 +1,5 @@
 """The wrong rules that the exhaustive search (one instance, no retries) misses by default."""
 
-from __future__ import annotations
-
 from typing import Final
 
 NEED_A_CRASH: Final = ("forget-promises", "forget-votes", "answer-first", "reuse-numbers")

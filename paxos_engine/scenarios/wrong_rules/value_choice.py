@@ -1,7 +1,5 @@
 """Wrong rules for the value that a leader proposes after phase 1."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.values import Value
 

@@ -4,8 +4,6 @@
 and `play_path` replays them on full simulated nodes and checks the resulting trace.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import combinations, permutations

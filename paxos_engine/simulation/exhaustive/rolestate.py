@@ -5,8 +5,6 @@ labels, and the search tries every order of events anyway. The ignored attribute
 class. Every other attribute is included, and a listed one that does not exist is an error.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable, Mapping
 from copy import copy

@@ -5,8 +5,6 @@ shortest counterexample. `moves.py` defines the transitions and justifies the st
 reductions.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import dataclass

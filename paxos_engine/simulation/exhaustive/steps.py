@@ -4,8 +4,6 @@ Roles are pure: the same state and input always give the same new state and mess
 therefore computed once, and the search works on integers: state ids, and message sets as bitsets.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 from dataclasses import replace
 from enum import Enum

@@ -1,7 +1,5 @@
 """Shrinking candidates that remove nodes from a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import combinations

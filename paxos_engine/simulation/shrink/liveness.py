@@ -4,8 +4,6 @@ An unanswered command has no violating step, and depends on timing and randomnes
 shrunk instead of the schedule, and each candidate is run in full (Zeller and Hildebrandt, 2002).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Final, NamedTuple

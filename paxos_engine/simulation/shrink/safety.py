@@ -4,8 +4,6 @@ This is delta debugging (Zeller and Hildebrandt, 2002) on the run's schedule: pa
 long as an invariant is still violated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Any, Final, NamedTuple

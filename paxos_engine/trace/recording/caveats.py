@@ -1,7 +1,5 @@
 """`Caveats`: what a reader has found in a trace that limits the verdict on it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Turns JSON values into text that is the same for equal ones, without rounding any number."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

@@ -4,8 +4,6 @@ A view keeps only recent instances in memory. The recorder indexes the recording
 instances, and a block is read into a `Matrix` when it is requested.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections import OrderedDict
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Decodes the lines of one file: strictly for our recordings, leniently for other programs."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from contextlib import suppress
 from typing import Any, Final, NamedTuple

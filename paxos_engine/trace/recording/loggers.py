@@ -1,7 +1,5 @@
 """Translates single lines from the habits of ordinary JSON loggers into the trace format."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Creates the locked, private file of a recording, without disturbing readers of an earlier one."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """Tells whether an output would destroy an input, or a file that is no recording."""
 
-from __future__ import annotations
-
 import os
 import re
 import stat

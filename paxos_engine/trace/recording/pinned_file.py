@@ -1,7 +1,5 @@
 """A file that is held open, so that it stays readable when its path is replaced."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

@@ -1,7 +1,5 @@
 """Reads a recorded trace entry by entry, stopping at the first corrupt line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace

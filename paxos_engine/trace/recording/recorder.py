@@ -1,7 +1,5 @@
 """Writes a trace to a file as JSON lines, appended in complete blocks."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -7,8 +7,6 @@ Only seek points are kept in memory: one per chunk of a plain file, one per bloc
 file. A file that another tool compressed as a single block is always read from the start.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 from itertools import islice
@@ -125,7 +123,7 @@ class TraceFile:
                 self.lines = max(self.lines, count)
                 self.counted_share = self._file.position / max(1, self._size)
                 yield
-        except (DamagedFile, OSError):
+        except DamagedFile, OSError:
             return  # `EntryReader` will hit the same error and report it
 
     def _add_seek_point(self, chunk: FileChunk, count: int, begins_line: bool) -> None:

@@ -3,8 +3,6 @@
 A real cluster writes `turns` lines as it runs. A simulated run and a saved past have them last.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import filterfalse, islice
 from typing import Final
@@ -88,7 +86,7 @@ def _precedes_tail(file: PinnedFile, offset: int) -> bool:
         # The first line may be a part of the inputs, and the second the violation after them.
         line = next(islice(lines, 2, None), b"")
         event = from_line(line).event
-    except (DamagedFile, TraceFormatError):
+    except DamagedFile, TraceFormatError:
         return False
     is_later_inputs = isinstance(event, TurnsTaken) and event.setting is None
     return not is_later_inputs

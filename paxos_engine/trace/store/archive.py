@@ -1,7 +1,5 @@
 """Keeps the newest entries of a trace in temporary files, for looking back."""
 
-from __future__ import annotations
-
 import logging
 import pickle
 import threading

@@ -1,7 +1,5 @@
 """A size-limited store of byte blocks in temporary files; the oldest are dropped first."""
 
-from __future__ import annotations
-
 import errno
 import tempfile
 import weakref

@@ -4,8 +4,6 @@ A checkpoint of a busy run has some 100,000 objects. Packed, it takes some hundr
 temporary file, which has no name and which only this process reads.
 """
 
-from __future__ import annotations
-
 import io
 import pickle
 import zlib

@@ -1,7 +1,5 @@
 """The limit on the temporary files of this process, and how they share it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -3,8 +3,6 @@
 All of them share one file, because a long run has more than a process may open.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 import tempfile

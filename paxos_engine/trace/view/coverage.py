@@ -5,8 +5,6 @@ most one incident. The bitmaps and the incidents are part of the view, so they f
 and outlive the view's cells.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import pairwise
 from typing import Final

@@ -1,7 +1,5 @@
 """Why a leader has missed an instance: what became of the accepts and votes on their way to it."""
 
-from __future__ import annotations
-
 from enum import Flag, auto
 from typing import Final
 

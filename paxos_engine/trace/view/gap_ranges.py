@@ -1,7 +1,5 @@
 """Joins the gaps of one catch-up into a range, so that they cannot crowd out the others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

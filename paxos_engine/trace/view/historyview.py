@@ -1,7 +1,5 @@
 """Per-instance queries on a view: each node's state, and the chosen value."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from typing import NamedTuple
 

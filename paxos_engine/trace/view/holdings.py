@@ -4,8 +4,6 @@ The matrix also knows what the other nodes have, and which votes belong to a cho
 that gets into a run. A node that has crashed has what it would restore from its disk.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Compact collections of instances, which answer questions about a range without visiting it."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 from operator import attrgetter

@@ -4,8 +4,6 @@ Cells are immutable tuples in one table per node. Derived states (a vote for the
 later chosen, a promise for a range of instances) are computed on lookup.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """A log of recent messages and their delivery status, built from trace events."""
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

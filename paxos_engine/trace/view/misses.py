@@ -1,7 +1,5 @@
 """Counts the chosen instances that a node has missed, and says which incident covers which."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Set

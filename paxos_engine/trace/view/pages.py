@@ -4,8 +4,6 @@ A view holds tens of thousands of instances per node, and is copied several time
 checkpoint for seeking. Few instances change between copies.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from itertools import chain, count, groupby
 from operator import add

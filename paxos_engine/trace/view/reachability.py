@@ -1,7 +1,5 @@
 """Computes which nodes can reach each other under the current network faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -4,8 +4,6 @@ Failures and takeovers are reported once, so a view that missed one has to infer
 nodes do afterwards.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

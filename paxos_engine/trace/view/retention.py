@@ -1,7 +1,5 @@
 """Computes how long the leaders' logs are, and whose snapshots their compaction waits for."""
 
-from __future__ import annotations
-
 from paxos_engine.roles.quorum import majority
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.state import ClusterState

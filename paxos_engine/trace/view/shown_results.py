@@ -1,7 +1,5 @@
 """Gives the events and messages of a trace the results that the program got; see `shown_result`."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Final, TypeVar

@@ -1,7 +1,5 @@
 """Protocols for what the parts of a view may read of the whole."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from paxos_engine.faults.rules import FaultRules

@@ -1,7 +1,5 @@
 """Counts what is chosen in a stretch of consecutive instances, and what each node has of it."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.values import ProposalNumber

@@ -1,7 +1,5 @@
 """Tracks leaders' phase 1 attempts and their outcomes, which are rare and kept for long."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from dataclasses import dataclass, field, replace
 from typing import Final

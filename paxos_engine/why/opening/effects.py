@@ -1,7 +1,5 @@
 """Says what the arrival of messages has changed at their receivers."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Any, Final, TypeAlias

@@ -1,7 +1,5 @@
 """Opens the explanation of an event that is not about a message."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from paxos_engine.ladder.faults import FAULT_MERGE_SECONDS

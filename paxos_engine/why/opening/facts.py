@@ -1,7 +1,5 @@
 """Joins the same fact about several messages into one sentence."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Says what became of a message: it arrived, perhaps late or twice, or was lost or refused."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

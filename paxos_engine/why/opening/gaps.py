@@ -1,7 +1,5 @@
 """Opens the explanation of gaps that a leader has filled with the help of another leader."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from paxos_engine.roles import events as ev

@@ -1,7 +1,5 @@
 """Opens the explanation of messages: who sent what to whom, their fate, and their effect."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final

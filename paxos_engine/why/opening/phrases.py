@@ -1,7 +1,5 @@
 """Phrases for what a message or an event contains: instances, values and reported votes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Says that a message repeats an earlier one, and why its sender has sent it again."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from typing import Final

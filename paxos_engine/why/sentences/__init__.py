@@ -4,8 +4,6 @@ Brackets mark a place or a time, which the textbook case leaves out. `$name` is 
 of `wrong_rule` or `user_code`.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.why.sentences import (

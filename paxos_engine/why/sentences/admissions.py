@@ -1,7 +1,5 @@
 """Sentence templates for a new disk: what it waits for, and what its admission means."""
 
-from __future__ import annotations
-
 from typing import Final
 
 SENTENCES: Final = {

@@ -1,7 +1,5 @@
 """Sentence templates for the log of another program, of which only the lines are known."""
 
-from __future__ import annotations
-
 from typing import Final
 
 SENTENCES: Final = {

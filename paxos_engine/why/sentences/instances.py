@@ -1,7 +1,5 @@
 """Sentence templates for instances: chosen values, missing votes and the effects of breaches."""
 
-from __future__ import annotations
-
 from typing import Final
 
 SENTENCES: Final = {

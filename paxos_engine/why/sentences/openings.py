@@ -1,7 +1,5 @@
 """Sentence templates for the opening of an explanation: the selected event itself."""
 
-from __future__ import annotations
-
 from typing import Final
 
 SENTENCES: Final = {

@@ -1,7 +1,5 @@
 """Sentences about a stretch of instances."""
 
-from __future__ import annotations
-
 from typing import Final
 
 SENTENCES: Final = {

@@ -1,7 +1,5 @@
 """The wording of sentences for the textbook case: one value, and no clients, timers or clock."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

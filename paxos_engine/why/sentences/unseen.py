@@ -1,7 +1,5 @@
 """Sentences for questions that missing events leave open."""
 
-from __future__ import annotations
-
 from typing import Final
 
 SENTENCES: Final = {

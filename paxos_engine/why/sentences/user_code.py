@@ -3,8 +3,6 @@
 It may be correct in another style, so a departure from the built-in rules is not called wrong.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 SENTENCES: Final = {

@@ -4,8 +4,6 @@ A departure from a built-in rule is reported as a fact, without the danger that 
 If harm came of it, the sentences about that harm say so.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 SENTENCES: Final = {

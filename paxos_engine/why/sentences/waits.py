@@ -1,7 +1,5 @@
 """Sentence templates for pending commands: causes, in long and short form, and remedies."""
 
-from __future__ import annotations
-
 from typing import Final
 
 CAUSES: Final = {

@@ -3,8 +3,6 @@
 They are the same for every wrong rule, so that they do not give away which one it is.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 TERMS: Final = {

@@ -1,7 +1,5 @@
 """`replay --chart`: prints the activity of a recording, as a chart or as JSON."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

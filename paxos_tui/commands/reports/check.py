@@ -1,7 +1,5 @@
 """`paxos-tui check`: checks all safety invariants on a recording, from any program."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace

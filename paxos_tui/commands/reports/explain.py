@@ -1,7 +1,5 @@
 """`paxos-tui explain`: explains an instance, node, command or event of a recording."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

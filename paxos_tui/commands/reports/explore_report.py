@@ -1,7 +1,5 @@
 """The results of a simulation campaign."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, dataclass, field
 from typing import Any
 

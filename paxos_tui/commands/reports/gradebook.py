@@ -1,7 +1,5 @@
 """What `paxos-tui grade --gradebook` has entered, and whom the teacher should look at."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass

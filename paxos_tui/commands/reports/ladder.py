@@ -1,7 +1,5 @@
 """`--ladder` and `--mermaid`: prints the message diagram of a recording or a scenario."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from collections.abc import Iterable, Sequence

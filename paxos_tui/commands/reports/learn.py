@@ -1,7 +1,5 @@
 """`paxos-tui learn`: selects, lists and checks lessons."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 This is the demo of Robinson's toy Paxos, without a console.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import random

@@ -1,7 +1,5 @@
 """`paxos-tui scenarios` and `paxos-tui play --headless`: list and run scenarios as text."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Shows on a terminal which stage of the search of a variant is running, and how far it is."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext

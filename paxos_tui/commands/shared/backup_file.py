@@ -1,7 +1,5 @@
 """Reads a backup file for `backup --check` and `init --from`."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from pathlib import Path

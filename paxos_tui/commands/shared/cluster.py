@@ -1,7 +1,5 @@
 """Builds a cluster in this process from the options of the console or of `run`."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import sys

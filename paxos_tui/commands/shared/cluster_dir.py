@@ -1,7 +1,5 @@
 """Shared options and error handling of the commands for a cluster of processes."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 from collections.abc import Callable, Iterator

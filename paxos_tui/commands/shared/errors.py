@@ -1,7 +1,5 @@
 """Ends a command with a one-line error."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from typing import NoReturn

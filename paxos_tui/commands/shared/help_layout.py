@@ -1,7 +1,5 @@
 """Lays out a long `--help` in sections."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reusable groups of click options: cluster, storage, performance, search and console."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Shows on a terminal how much of the work on a recording is done."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Options that are given more than once. Click alone would silently keep the last."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """Lays out the steps of an advice for the terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The trace that a command reads: one recording, or one file for each process."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import tempfile

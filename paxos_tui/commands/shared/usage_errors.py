@@ -1,7 +1,5 @@
 """Rewrites click's errors in plain words."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Loads the user's own Paxos or variant for a command."""
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import json
@@ -92,7 +90,7 @@ def variant_failures(rules: RuleSet | None) -> Iterator[None]:
     try:
         with stopping_loops(source_files(variant)):
             yield
-    except (ScenarioError, RecorderError, OSError):
+    except ScenarioError, RecorderError, OSError:
         raise
     except (VariantError, EndlessLoop) as error:
         fail(visible(str(error), full=True))

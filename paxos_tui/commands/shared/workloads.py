@@ -1,7 +1,5 @@
 """Workloads for `paxos-tui run`: functions from a command's number to its value."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, TypeAlias
 

@@ -1,7 +1,5 @@
 """The panes that the lab adds to the main screen."""
 
-from __future__ import annotations
-
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.choice_pane import ChoicePane
 from paxos_tui.console.widgets.code_panes import CodeSummary

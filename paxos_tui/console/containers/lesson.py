@@ -1,7 +1,5 @@
 """The panes that a lesson adds to the main screen."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from paxos_tui.console.view_spec import ViewSpec

@@ -1,7 +1,5 @@
 """The part of the main screen in which each node has a column."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final

@@ -1,7 +1,5 @@
 """The panes that a recording or a scenario adds to the main screen."""
 
-from __future__ import annotations
-
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.lab_panes import AcceptorPane
 from paxos_tui.console.widgets.narration import FaultPane, NarrationPane

@@ -1,7 +1,5 @@
 """The side panes and their tabs."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.app import ComposeResult

@@ -1,7 +1,5 @@
 """The base class of handlers."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from paxos_tui.console.dialogs import Dialogs

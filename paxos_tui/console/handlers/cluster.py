@@ -1,7 +1,5 @@
 """The base class of the handlers that change the live cluster."""
 
-from __future__ import annotations
-
 from paxos_engine import Cluster, ClusterView
 from paxos_tui.console.dialogs import MESSAGE_SECONDS
 from paxos_tui.console.handlers.base import Handler, Ui

@@ -1,7 +1,5 @@
 """Actions that explain the item at the cursor, the selected node or a pending command."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING, Final
 

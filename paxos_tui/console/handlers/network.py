@@ -1,7 +1,5 @@
 """Actions that inject and heal network faults, and make and fill gaps in the log."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """The node actions of an attached console, where a crash is a real SIGKILL."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from paxos_engine.trace.wording import listed

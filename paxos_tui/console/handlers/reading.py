@@ -1,7 +1,5 @@
 """The reading of old events that the console does between keys and frames."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from paxos_engine.progress import unfinished_percent

@@ -1,7 +1,5 @@
 """Actions that seek and play in a timeline. Long seeks run in time slices."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Callable, Iterator

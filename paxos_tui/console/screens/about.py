@@ -1,7 +1,5 @@
 """The about screen: a run's configuration, or a scenario's question, rules and outcome."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar, TypeAlias
 

@@ -1,7 +1,5 @@
 """The enlarged activity chart: the whole run, with a cursor and explanations of outages."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from textual import events

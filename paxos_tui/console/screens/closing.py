@@ -1,7 +1,5 @@
 """A guard against dismissing a modal screen twice, which would close the one below it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from textual import on

@@ -1,7 +1,5 @@
 """The command palette: its entries, most useful first, and the search in them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Final
 

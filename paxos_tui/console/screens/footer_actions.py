@@ -1,7 +1,5 @@
 """The footer's entries for each kind of run. Their order and width never depend on the state."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """The help screen and the safety violation screen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """The text of the help screen: a first page that fits 80x24, all keys, signs and settings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 

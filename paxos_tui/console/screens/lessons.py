@@ -1,7 +1,5 @@
 """The list of a course's lessons, with the user's progress."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby
 from operator import attrgetter

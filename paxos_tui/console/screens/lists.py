@@ -1,7 +1,5 @@
 """The menu of lists, in which one letter opens each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

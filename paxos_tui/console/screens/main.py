@@ -1,7 +1,5 @@
 """The main screen: composes the containers, and keeps the focus, the zoom and the filter."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final
 

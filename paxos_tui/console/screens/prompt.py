@@ -1,7 +1,5 @@
 """Modal dialogs: a one-line prompt with history, and a confirmation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import ClassVar, TypeVar
 

@@ -1,7 +1,5 @@
 """The picker for the rules that the lab runs under."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar
 

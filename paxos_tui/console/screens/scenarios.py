@@ -1,7 +1,5 @@
 """The scenario picker: grouped by topic, and filtered as the user types."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Final
 

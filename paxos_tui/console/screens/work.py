@@ -1,7 +1,5 @@
 """Runs long work on a thread, with a progress dialog if it does not finish at once."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Generator, Iterator
 from concurrent.futures import CancelledError, Future

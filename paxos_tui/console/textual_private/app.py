@@ -1,7 +1,5 @@
 """An application that reports its own bugs."""
 
-from __future__ import annotations
-
 from textual.app import App
 
 

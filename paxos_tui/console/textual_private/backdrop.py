@@ -1,7 +1,5 @@
 """Draws the tinted main screen behind a dialog."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Final
 

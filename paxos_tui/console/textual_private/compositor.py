@@ -1,7 +1,5 @@
 """A compositor that renders only what can be seen of the lines that have changed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, Final, cast

@@ -4,8 +4,6 @@ Textual's driver reads and writes on its own threads. If the terminal stalls or 
 queue would fill up and block the event loop, or the reader would spin on end of file.
 """
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import os
@@ -158,7 +156,7 @@ class HangupSafeDriver(LinuxDriver):
         while not self.exit_event.is_set():
             try:
                 text = decoder.decode(self._read_input())
-            except (OSError, EOFError):
+            except OSError, EOFError:
                 self._handle_hangup()
                 return
             for message in parser.feed(text) if text else parser.tick():

@@ -1,7 +1,5 @@
 """The parser of terminal input: keys, the mouse and pastes. Other reports are dropped."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -92,7 +90,7 @@ class KeyParser:
             return []
         try:
             return self._decoder.decode(text)
-        except (ValueError, ArithmeticError):  # such as a key code beyond Unicode
+        except ValueError, ArithmeticError:  # such as a key code beyond Unicode
             self._decoder = _SequenceDecoder()
             return []
 

@@ -1,7 +1,5 @@
 """Keeps a screen from switching between two sizes for ever."""
 
-from __future__ import annotations
-
 from textual.geometry import Size
 from textual.screen import Screen
 

@@ -3,8 +3,6 @@
 Textual cannot tell. Its pilot waits until the process uses no CPU, which a cluster always does.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from textual.app import App

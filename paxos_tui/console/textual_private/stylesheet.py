@@ -1,7 +1,5 @@
 """A stylesheet that restyles only the widgets whose matching rules have changed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 from weakref import WeakKeyDictionary

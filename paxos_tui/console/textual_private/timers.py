@@ -1,7 +1,5 @@
 """An application whose one-time timers fire even if they are late."""
 
-from __future__ import annotations
-
 from textual.app import App
 from textual.timer import Timer, TimerCallback
 

@@ -4,8 +4,6 @@ Textual's own stops reading after a bad escape sequence, runs on when the server
 ignores a short write.
 """
 
-from __future__ import annotations
-
 import os
 import select
 import threading

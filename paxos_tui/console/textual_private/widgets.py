@@ -1,7 +1,5 @@
 """Hooks that Textual's widgets lack."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """The activity strip beside the column heads; a click moves the cursor."""
 
-from __future__ import annotations
-
 from textual import events
 
 from paxos_tui.activity.series import MAX_SECONDS

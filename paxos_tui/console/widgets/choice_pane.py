@@ -1,7 +1,5 @@
 """The pane that lists the lab's possible next moves."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 

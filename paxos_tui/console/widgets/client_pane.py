@@ -1,7 +1,5 @@
 """The client pane: command counts by outcome, and latencies."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.console.widgets.paint import bars

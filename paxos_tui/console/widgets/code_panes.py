@@ -1,7 +1,5 @@
 """The panes for the user's own Paxos in the lab: a summary below the ladder, and a list."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """The disk pane: each node's pending and fsynced WAL records."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView, NodeView
 from paxos_tui.console.widgets.line_table import LineTable, column
 from paxos_tui.picture.parts import Part

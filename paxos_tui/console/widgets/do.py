@@ -1,7 +1,5 @@
 """The message by which widgets trigger the same actions as keys do."""
 
-from __future__ import annotations
-
 from textual.message import Message
 
 

@@ -1,7 +1,5 @@
 """A widget base class that repaints only the lines that have changed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Final, NamedTuple
 

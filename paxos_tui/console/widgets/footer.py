@@ -1,7 +1,5 @@
 """The footer: clickable hints for the most important keys."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

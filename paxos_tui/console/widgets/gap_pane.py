@@ -1,7 +1,5 @@
 """The gap pane: gaps in the log, their causes and how they were filled."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from paxos_engine import ClusterView

@@ -1,7 +1,5 @@
 """The gap-filling pane between the instance table and the message log."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.restrictions import refusal

@@ -1,7 +1,5 @@
 """The widget for the column headers; a click selects a node."""
 
-from __future__ import annotations
-
 from textual import events
 from textual.message import Message
 

@@ -1,7 +1,5 @@
 """The heartbeat pane: the sender, age and recent history of each node's heartbeats."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView, NodeView
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.heads import STATUS_LABELS

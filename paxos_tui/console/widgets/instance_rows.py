@@ -1,7 +1,5 @@
 """Says which instances each row of the instance table shows, without listing the rows."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Mapping, Sized
 from typing import NamedTuple

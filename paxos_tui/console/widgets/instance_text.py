@@ -1,7 +1,5 @@
 """The details of one instance: its values in full, and each node's state."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from types import MappingProxyType
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The instance tables: one for all nodes, and one for the selected node."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The lab's small panes: the nodes' state, the last move, the list of branches, and remarks."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The ladder pane: a message sequence diagram of the run around the cursor."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import ClassVar, Final, NamedTuple
 

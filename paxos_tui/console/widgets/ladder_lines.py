@@ -1,7 +1,5 @@
 """Renders the rows and folds of the ladder pane as screen lines."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 

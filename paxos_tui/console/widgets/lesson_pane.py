@@ -1,7 +1,5 @@
 """The panes of a lesson: its text, and the nodes before their state is introduced."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 

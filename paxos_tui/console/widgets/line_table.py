@@ -1,7 +1,5 @@
 """A virtualised table that renders only the visible rows, however many there are."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Final, Self
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """A widget of one line, and the top line: title, active faults and safety verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 

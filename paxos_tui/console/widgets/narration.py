@@ -1,7 +1,5 @@
 """The panes of a scenario: its commentary at the cursor, its outcome, and its faults."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from rich.cells import cell_len

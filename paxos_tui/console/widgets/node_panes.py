@@ -1,7 +1,5 @@
 """The widget with a pane for each node. A click or the arrow keys select a node and a line."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """An option list whose options may be replaced while the user clicks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Self
 

@@ -3,8 +3,6 @@
 Colour never carries a meaning alone: there is always a glyph or a word as well.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from rich.style import Style

@@ -1,7 +1,5 @@
 """The clickable tab bar of the side panes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from textual import events

@@ -1,7 +1,5 @@
 """Wrapped paragraphs in one widget. A widget for each would be slow to mount and to lay out."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, NamedTuple
 

@@ -1,7 +1,5 @@
 """The progress line of a recording or scenario."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """Line filters that convert the console's glyphs to ASCII but preserve user-supplied text."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The pane of single messages: the sender, receiver and fate of each message."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView, LogLine
 from paxos_tui.console.widgets.drawn import DrawnLine
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width

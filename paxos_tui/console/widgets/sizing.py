@@ -1,7 +1,5 @@
 """Keeps one layout of the screen from causing another."""
 
-from __future__ import annotations
-
 from textual.containers import Vertical
 from textual.geometry import Size
 from textual.reactive import Reactive

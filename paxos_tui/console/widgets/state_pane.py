@@ -1,7 +1,5 @@
 """The state pane: each leader's applied index and state hash, and the key-value store."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """The status line: notes, messages and the state of the cluster, as far as they fit."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final

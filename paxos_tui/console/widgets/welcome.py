@@ -1,7 +1,5 @@
 """The hint that stands in the empty instance table until the first value is submitted."""
 
-from __future__ import annotations
-
 import re
 from itertools import cycle
 from typing import Final

@@ -1,7 +1,5 @@
 """The explanation pane: sentences that link to the events that support them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Final, TypeAlias
 

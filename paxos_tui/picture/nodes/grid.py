@@ -1,7 +1,5 @@
 """Places the panes of all nodes: the leaders on top, and the acceptors below them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import ceil
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The instances in a node's pane. Like ones share a line, and spare lines go to the newest."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import reduce
 from typing import Final

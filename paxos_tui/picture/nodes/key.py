@@ -1,7 +1,5 @@
 """The key to the signs of the nodes' panes, which stands in a spare place among them."""
 
-from __future__ import annotations
-
 from paxos_tui.picture.nodes.line import PaneLine, padded
 from paxos_tui.picture.nodes.messages import RECEIVED, SENT
 from paxos_tui.picture.parts import Glyphs, Part, clipped

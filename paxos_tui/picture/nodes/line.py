@@ -1,7 +1,5 @@
 """A line of a node's pane, and what it is about."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

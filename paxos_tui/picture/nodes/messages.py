@@ -1,7 +1,5 @@
 """The last messages in a node's pane: one line for each kind that it has sent or received."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

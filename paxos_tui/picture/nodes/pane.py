@@ -1,7 +1,5 @@
 """The pane of one node: its state, whom it hears, its instances, its gaps and its last messages."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import chain, cycle, islice

@@ -1,7 +1,5 @@
 """The built site, on a host that has it below a subfolder."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.browser.site import hosted

@@ -1,7 +1,5 @@
 """Opens the site in Chromium, and acts as its visitor."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

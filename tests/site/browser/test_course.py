@@ -1,7 +1,5 @@
 """The course in a browser, with keys and with taps."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

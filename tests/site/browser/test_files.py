@@ -1,7 +1,5 @@
 """The button "Open a file" in a browser."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks.browser.site import see

@@ -1,7 +1,5 @@
 """The grader in a browser: its verdicts, and the code that it keeps."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from contextlib import asynccontextmanager

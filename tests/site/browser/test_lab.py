@@ -1,7 +1,5 @@
 """The lab in a browser: its links, and the question before its moves are lost."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

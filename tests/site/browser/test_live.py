@@ -1,7 +1,5 @@
 """The live cluster in a browser, and its guide."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

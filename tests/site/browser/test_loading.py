@@ -1,7 +1,5 @@
 """What the page shows while it loads, and when it cannot."""
 
-from __future__ import annotations
-
 import threading
 
 import pytest

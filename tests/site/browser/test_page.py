@@ -1,7 +1,5 @@
 """What all views share: zoom, links, and what the browser has stored."""
 
-from __future__ import annotations
-
 import json
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The list of scenarios on a touch screen, also in an iframe."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.site.browser.pages import IN_BROWSER

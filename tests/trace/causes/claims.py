@@ -1,7 +1,5 @@
 """Reads causes from the words of the log, the table, the chart and the explanations."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Runs of a simulated cluster under a load, with any selection of a seed's faults."""
 
-from __future__ import annotations
-
 import random
 from functools import cache
 from typing import NamedTuple

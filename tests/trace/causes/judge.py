@@ -4,8 +4,6 @@ The run is repeated up to some moment. There all faults but those of the stated 
 The effect must still come, and must be smaller if any one fault of the cause is repaired too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from tests.trace.causes.claims import Claim, claims_of

@@ -1,7 +1,5 @@
 """Each stated cause is a smallest set of faults, and each costly fault is in some cause."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.trace.causes.claims import Claim, named

@@ -1,7 +1,5 @@
 """The activity series, compared with an independent count of the events."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """The activity strip, the enlarged chart and `replay --chart`."""
 
-from __future__ import annotations
-
 import json
 import math
 import random

@@ -1,7 +1,5 @@
 """`paxos-tui check`: its reports and exit codes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`check` on a user's own log: the plain form, departures, and the defaults of the full form."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`paxos-tui explore --exhaustive`: its output, files and exit codes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

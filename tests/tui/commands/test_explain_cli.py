@@ -1,7 +1,5 @@
 """`paxos-tui explain`: the console's explanations on the command line."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The console and `run` show failures, and print tracebacks only when they end."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`grade` for a class: its reports, and files that misbehave."""
 
-from __future__ import annotations
-
 import csv
 import json
 import os

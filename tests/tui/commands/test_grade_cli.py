@@ -1,7 +1,5 @@
 """The `grade` command, `--code`, and the user's code on the screen."""
 
-from __future__ import annotations
-
 import json
 import re
 from functools import partial

@@ -1,7 +1,5 @@
 """How commands are declared, and how `--help` lists them and the options."""
 
-from __future__ import annotations
-
 import pkgutil
 import re
 

@@ -1,7 +1,5 @@
 """Every command that reads a recording says what it has not seen."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

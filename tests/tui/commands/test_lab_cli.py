@@ -1,7 +1,5 @@
 """The `lab` command."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_tui.console.app import PaxosApp

@@ -1,7 +1,5 @@
 """The ladder as text and as a diagram, from the command line."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

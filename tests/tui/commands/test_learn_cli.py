@@ -1,7 +1,5 @@
 """`paxos-tui learn` without a screen: listing, checking, and the progress file."""
 
-from __future__ import annotations
-
 import json
 import random
 from pathlib import Path

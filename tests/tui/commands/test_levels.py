@@ -1,7 +1,5 @@
 """`--trace` levels: omitted events are reported, and unchecked runs are never called safe."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

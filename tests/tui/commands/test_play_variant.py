@@ -1,7 +1,5 @@
 """`play --rule FILE.py` plays any scenario under a variant."""
 
-from __future__ import annotations
-
 from contextlib import chdir
 from pathlib import Path
 

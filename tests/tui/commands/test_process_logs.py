@@ -1,7 +1,5 @@
 """`check`, `explain` and `replay` with the logs of another program, one file for each process."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

@@ -1,7 +1,5 @@
 """The commands that read a recording show progress on a terminal, and keep it out of the result."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

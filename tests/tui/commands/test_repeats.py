@@ -1,7 +1,5 @@
 """No option is dropped silently because it was given twice."""
 
-from __future__ import annotations
-
 import pytest
 
 from benchmarks import suite

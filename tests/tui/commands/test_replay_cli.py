@@ -1,7 +1,5 @@
 """`paxos-tui replay` and `paxos-tui play` on a terminal of their own, and without one."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """What `paxos-tui run` reports besides the history: broken nodes, and why commands wait."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

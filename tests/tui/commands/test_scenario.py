@@ -1,7 +1,5 @@
 """`paxos-tui scenarios` and `paxos-tui play --headless`: output and exit codes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A signal that `nohup` ignores stays ignored."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Iterator
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """`explore --rule FILE.py` judges a variant by its outcomes."""
 
-from __future__ import annotations
-
 import json
 import re
 from contextlib import chdir

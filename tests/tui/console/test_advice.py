@@ -1,7 +1,5 @@
 """Whenever the console says to press a key, pressing it does what the console says."""
 
-from __future__ import annotations
-
 import random
 import re
 

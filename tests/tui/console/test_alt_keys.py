@@ -1,7 +1,5 @@
 """Alt edits text, and a key that may have come with Alt never changes the cluster or quits."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

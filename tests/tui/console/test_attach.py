@@ -1,7 +1,5 @@
 """The console, attached to a cluster of real processes."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

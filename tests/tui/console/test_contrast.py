@@ -1,7 +1,5 @@
 """Dim text stays readable on the tint of a selection, in every shipped theme."""
 
-from __future__ import annotations
-
 import pytest
 from rich.color import Color
 from rich.style import Style

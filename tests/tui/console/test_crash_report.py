@@ -1,7 +1,5 @@
 """After a bug or a signal, the console saves the lab's moves and any traceback, and says where."""
 
-from __future__ import annotations
-
 import re
 import signal
 import sys

@@ -1,7 +1,5 @@
 """On the virtual clock a session takes the same course every time, and only the console paints."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """What a newcomer meets with the first keys."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

@@ -1,7 +1,5 @@
 """The explanation of a blocked command follows the run; the tests read the painted screen."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import re

@@ -1,7 +1,5 @@
 """The console's frame rate limiter."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The order in which the console runs keys, paints, frames and indexing."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable

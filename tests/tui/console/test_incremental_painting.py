@@ -1,7 +1,5 @@
 """Restyling and painting only what has changed gives the same screen as doing it all again."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """The console after a pause, a full temporary directory, or output from another program."""
 
-from __future__ import annotations
-
 import errno
 import os
 from unittest.mock import Mock

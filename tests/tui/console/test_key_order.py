@@ -1,7 +1,5 @@
 """Any sequence of keys has the same result in one burst as one by one."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 

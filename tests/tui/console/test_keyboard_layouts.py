@@ -1,7 +1,5 @@
 """A letter of another script says why it does nothing, unless it is text or an added key."""
 
-from __future__ import annotations
-
 import pytest
 from textual.widgets import Input
 

@@ -1,7 +1,5 @@
 """After any moves, undos and switches, the lab's screen equals that of a console that is new."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Input that arrives after the screen has changed, or that is too long, does no harm."""
 
-from __future__ import annotations
-
 import pytest
 from textual import events
 

@@ -1,7 +1,5 @@
 """The steady load slows down until the console has room, and blames only what is the limit."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The console's event loop polls rarely while busy, so that it keeps the GIL."""
 
-from __future__ import annotations
-
 import asyncio
 import selectors
 import socket

@@ -1,7 +1,5 @@
 """A console that runs for long frees its checkpoints without the garbage collector."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Keys pressed before the console's first frame."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

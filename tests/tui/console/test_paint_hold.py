@@ -1,7 +1,5 @@
 """On the terminal's event loop, a key is painted once, when it has had all its effects."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 

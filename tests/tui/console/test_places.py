@@ -1,7 +1,5 @@
 """Wherever the user is, a change to the cluster is shown, and any other key leaves them there."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import asynccontextmanager
 

@@ -1,7 +1,5 @@
 """No key, click, paste or terminal size ends the console, in any mode."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import product
 from typing import Any

@@ -1,7 +1,5 @@
 """A terminal may change its size faster than the screen follows."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The settings file: what it sets, what its mistakes cost, and how a chosen theme is kept."""
 
-from __future__ import annotations
-
 import os
 import random
 import re

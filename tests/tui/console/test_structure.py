@@ -1,7 +1,5 @@
 """The rules that keep the console's modules apart."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The program on a real terminal: output, signals, hangup and shutdown."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

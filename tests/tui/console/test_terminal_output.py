@@ -1,7 +1,5 @@
 """Output to a terminal never blocks, and arrives whole and in order."""
 
-from __future__ import annotations
-
 import os
 import pty
 import tty

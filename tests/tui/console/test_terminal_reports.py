@@ -1,7 +1,5 @@
 """No report of a terminal becomes a key, wherever its bytes are split and however late they are."""
 
-from __future__ import annotations
-
 import codecs
 import random
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Textual's private parts are used in one package, and are still what that package expects."""
 
-from __future__ import annotations
-
 import ast
 import hashlib
 import importlib

@@ -1,7 +1,5 @@
 """Themes are data, checked before they are used."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Fast or pasted input reaches the intended widget and acts once."""
 
-from __future__ import annotations
-
 import pytest
 from textual import events
 from textual.command import CommandList

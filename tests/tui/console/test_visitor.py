@@ -1,7 +1,5 @@
 """The console of a visitor in the browser reaches nothing on the host."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -1,7 +1,5 @@
 """A command's wait does not include the console's painting, which pauses the nodes."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """A forced exit does not pass for a clean one when the cluster could not be stopped."""
 
-from __future__ import annotations
-
 import os
 import queue
 import threading

@@ -1,7 +1,5 @@
 """Keys that need a file say so if the working folder was deleted."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.lab import Lab

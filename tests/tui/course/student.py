@@ -1,7 +1,5 @@
 """A student without a screen, who presses keys or makes random moves."""
 
-from __future__ import annotations
-
 import contextlib
 
 from paxos_engine.lab import LabError

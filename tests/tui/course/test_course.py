@@ -1,7 +1,5 @@
 """The course on the screen: every lesson is solved by keys, at 80x24."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A course's folder and its progress survive what people do to them."""
 
-from __future__ import annotations
-
 import json
 import random
 from pathlib import Path

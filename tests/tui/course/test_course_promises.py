@@ -1,7 +1,5 @@
 """What students, their stored files and `grade` rely on in the built-in course."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

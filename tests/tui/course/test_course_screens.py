@@ -1,7 +1,5 @@
 """What a lesson's screen shows agrees with what its text says."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.lab import Lab

@@ -1,7 +1,5 @@
 """Help pages and detours show nothing too early either. `test_course.py` checks the main path."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """No student is left without a way on, and no warning appears while the task can be won."""
 
-from __future__ import annotations
-
 import random
 import re
 

@@ -1,7 +1,5 @@
 """A conclusion names the scenarios that go further, and one key opens them."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.scenarios import perform

@@ -1,7 +1,5 @@
 """Whoever does what a hint says, whenever it is shown, gets nearer to the goal."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import re

@@ -1,7 +1,5 @@
 """A lesson that is inserted later takes no other's number, and nobody's finished course."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

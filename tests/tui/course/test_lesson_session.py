@@ -1,7 +1,5 @@
 """What a lesson says: replies, pseudocode, harm, asides and goals, without a screen."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

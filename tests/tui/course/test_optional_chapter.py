@@ -1,7 +1,5 @@
 """An optional chapter is a second way into the course, and nobody has to finish it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A page takes the keys that it names, and no other letter leaves anything behind."""
 
-from __future__ import annotations
-
 import re
 import string
 

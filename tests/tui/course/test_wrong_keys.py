@@ -1,7 +1,5 @@
 """No key spoils a task without a word, and no prompt suggests a move that may lose it."""
 
-from __future__ import annotations
-
 import re
 import string
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Random configurations under random faults, with the list of what was injected and when."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass
 from math import inf

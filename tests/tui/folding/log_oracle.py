@@ -1,7 +1,5 @@
 """Compares the painted text of a folded log with the raw events. It knows nothing of rows."""
 
-from __future__ import annotations
-
 import math
 import re
 from bisect import bisect_left

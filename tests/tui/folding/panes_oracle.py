@@ -1,7 +1,5 @@
 """Compares the counts, waits and warnings in all panes of the main screen with the raw events."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter, defaultdict

@@ -1,7 +1,5 @@
 """Runs of a real cluster under a steady load, on the virtual clock."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """Runs with faults and takeovers, and the rows that the instance table makes of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import cache
 from operator import methodcaller

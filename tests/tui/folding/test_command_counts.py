@@ -1,7 +1,5 @@
 """A fold counts each typed command once, where it was first sent, and quotes the oldest."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """The filter finds the words that the log paints, and an export begins with the incidents."""
 
-from __future__ import annotations
-
 import re
 from operator import methodcaller
 

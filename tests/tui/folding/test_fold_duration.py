@@ -1,7 +1,5 @@
 """A fold's duration leaves out the time in which nobody had asked for anything."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Ladder

@@ -1,7 +1,5 @@
 """The folded log: what it keeps, what its folds add up to, and what it costs."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

@@ -1,7 +1,5 @@
 """A folded log draws the lost accept that has caused a gap."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

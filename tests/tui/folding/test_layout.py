@@ -1,7 +1,5 @@
 """The log tells the whole run: one line for each earlier incident, at a bounded cost."""
 
-from __future__ import annotations
-
 import re
 import sys
 from functools import cache

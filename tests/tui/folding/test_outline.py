@@ -1,7 +1,5 @@
 """The rules of an outline and its pages, each on a few rows that are written out."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """What the console says about faults that overlap, from the keys to the words on the screen."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

@@ -1,7 +1,5 @@
 """After any keys, the statements of `paxos_tui/folding/` hold, and all panes agree with the run."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import re

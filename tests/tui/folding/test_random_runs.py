@@ -1,7 +1,5 @@
 """In seeded runs with faults, folds agree with the events, however one has come to see them."""
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 

@@ -1,7 +1,5 @@
 """In random runs, every stated cause is an injected fault, and every costly fault can be found."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator

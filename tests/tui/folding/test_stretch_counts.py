@@ -1,7 +1,5 @@
 """In random runs with faults, every count and share of a stretch equals what the events say."""
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 from operator import methodcaller

@@ -1,7 +1,5 @@
 """The instance table never suggests that values were chosen while a majority was down."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """A small folded log draws phase 1 of a takeover before the rows of an older command."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import re

@@ -1,7 +1,5 @@
 """Under an adversary, the last typed command stays readable on a small screen."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 

@@ -1,7 +1,5 @@
 """Runs in which a user types one command after another, under a fault profile."""
 
-from __future__ import annotations
-
 import random
 from functools import cache
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Feeds scripted events to a view, and reads the nodes' panes as text."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat

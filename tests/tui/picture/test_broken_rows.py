@@ -1,7 +1,5 @@
 """The ladder marks the step that breaks an invariant."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Entry, Ladder, Violation, read_trace, write_trace

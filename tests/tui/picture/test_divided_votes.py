@@ -1,7 +1,5 @@
 """An open row whose squares look like a quorum says that their proposal numbers differ."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The line that stands for folded rows."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.ladder.rows import FaultState, Row

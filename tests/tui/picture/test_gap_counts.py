@@ -1,7 +1,5 @@
 """An instance that several leaders lack is one open gap, wherever the console counts gaps."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

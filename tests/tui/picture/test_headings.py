@@ -1,7 +1,5 @@
 """Every heading, figure and glyph on the screen has an explanation."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_tui.console.view_spec import SIDE

@@ -1,7 +1,5 @@
 """Heartbeat strips move with every beat, and show exactly the beats that were missed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from itertools import pairwise

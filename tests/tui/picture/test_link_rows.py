@@ -1,7 +1,5 @@
 """The link changes that a scenario narrates have rows in its ladder."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Values and node names stay text in a Mermaid diagram."""
 
-from __future__ import annotations
-
 import html
 import re
 

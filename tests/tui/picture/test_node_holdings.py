@@ -1,7 +1,5 @@
 """What a node has of the instances comes from its own events, and never from those of others."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import CellState

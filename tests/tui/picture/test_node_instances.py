@@ -1,7 +1,5 @@
 """The lines of instances in a pane: how they share their room, and what each says."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles import events as ev

@@ -1,7 +1,5 @@
 """Each pane has a place of its own, stays within it, and gives its few lines to what matters."""
 
-from __future__ import annotations
-
 from itertools import pairwise, product
 
 import pytest

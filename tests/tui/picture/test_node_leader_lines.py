@@ -1,7 +1,5 @@
 """A leader's own lines: which acceptors it hears, and what it does about its gaps."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import CellState

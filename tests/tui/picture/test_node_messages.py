@@ -1,7 +1,5 @@
 """A pane ends with the last message of each kind that its node has sent or received."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles import messages as msg

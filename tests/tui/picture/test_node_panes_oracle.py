@@ -3,8 +3,6 @@
 The expected values come from the roles and their logs, and never from events.
 """
 
-from __future__ import annotations
-
 import random
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """The lab shows each leader's state, the last move, and what that move has changed."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

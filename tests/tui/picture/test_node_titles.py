@@ -1,7 +1,5 @@
 """A pane's title has the node's state and number, and says whose heartbeats it hears."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The picture is readable from its glyphs and labels alone, at every width."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import product
 from pathlib import Path

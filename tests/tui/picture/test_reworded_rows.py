@@ -1,7 +1,5 @@
 """The words of a row decide neither its place, nor its glyphs, nor its colours."""
 
-from __future__ import annotations
-
 from paxos_engine import Entry, Ladder
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles.events import SnapshotMade

@@ -1,7 +1,5 @@
 """Every event is formatted as a sentence, not as a list of fields."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

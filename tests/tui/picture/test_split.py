@@ -1,7 +1,5 @@
 """What the screen says about the primary and the quorum while the network is split."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles import events as ev

@@ -1,7 +1,5 @@
 """The status line describes the cluster's state, and the top line lists active faults."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterView, Command, Entry, Event, ProposalNumber

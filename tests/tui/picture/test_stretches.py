@@ -1,7 +1,5 @@
 """Where the rows of the instance table begin under a load, and what they say."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Only the trouble that lasts at the moment shown is loud, and has a wait "so far"."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import ClusterView, Entry, Ladder

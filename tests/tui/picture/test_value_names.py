@@ -1,7 +1,5 @@
 """Values that compete for an instance get their owner's name only if they read the same."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles.values import NOOP, Batch, Command

@@ -1,7 +1,5 @@
 """Proposal numbers stay whole in narrow terminals, such as that of a phone."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_tui.picture.columns import NARROW, lay_out_lab, lay_out_overview, ordered

@@ -1,7 +1,5 @@
 """A long search for a format error leaves the console alive, and changes no verdict."""
 
-from __future__ import annotations
-
 import os
 import threading
 from pathlib import Path

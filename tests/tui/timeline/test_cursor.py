@@ -1,7 +1,5 @@
 """The trace cursor: its state at any position equals a fold of the trace from the start."""
 
-from __future__ import annotations
-
 import random
 import weakref
 from collections.abc import Callable, Iterator

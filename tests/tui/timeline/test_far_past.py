@@ -1,7 +1,5 @@
 """An old moment of a live run costs as little as a recent one, as far as the past reaches."""
 
-from __future__ import annotations
-
 import math
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """The lab's timeline, which follows moves and undos without reading the run again."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 

@@ -1,7 +1,5 @@
 """Where `<` and `>` stop in a run with a load."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.roles import events as ev

@@ -1,7 +1,5 @@
 """Playback of a trace: in real time, faster or slower, with pauses for narration."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import Entry, Header

@@ -1,7 +1,5 @@
 """A recording in the console: the initial position, navigation keys and the safety verdict."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The console renders and handles keys while a long trace is still being indexed."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 

@@ -1,7 +1,5 @@
 """An instance that the view has evicted is shown and explained like a new one, in slices."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """A scenario in the console: narration, stepped or played, under the right and wrong rule."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import pairwise
 

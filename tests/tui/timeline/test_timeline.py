@@ -1,7 +1,5 @@
 """Timeline navigation, live and recorded: by row, to both ends, into a scenario and back."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

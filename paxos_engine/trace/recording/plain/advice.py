@@ -1,7 +1,5 @@
 """Advice for a first attempt at a log: all that one of its lines lacks to be a plain one."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable
@@ -68,7 +66,7 @@ def _json_fault(line: bytes) -> str:
         json.loads(line)
     except json.JSONDecodeError as error:
         return f"not JSON (at character {error.pos + 1:,})"
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return "not JSON"
     return ""
 

@@ -1,7 +1,5 @@
 """`BallotOrder`: whether the ballots of a plain log have one clear order."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Finds the JSON objects in a line, amid the text that a logger writes before and after them."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, Final, NamedTuple
@@ -41,7 +39,7 @@ def embedded_objects(line: bytes) -> Embedded:
         return Embedded([])
     try:  # the usual line is much faster this way
         return Embedded([_with_lower_keys(_decode_usual(line[start:]))])
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         pass
     try:
         return _scan(line.decode())

@@ -7,8 +7,6 @@
 ```
 """
 
-from __future__ import annotations
-
 import difflib
 import json
 import math
@@ -341,7 +339,7 @@ def _plain_line(event: str, raw: dict[str, Any]) -> PlainLine:
                 faults.append(f"{event} lacks {key!r}, which should be {_FORMS[key].of(key)}")
         except _NotJson:
             faults.append(f"{key!r} has NaN or Infinity, which JSON lacks: write it as text")
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             faults.append(f"{key!r} is {_brief(raw[key])}, but should be {_FORMS[key].of(key)}")
     if faults:
         if "instance" not in raw and "from_instance" not in keys:

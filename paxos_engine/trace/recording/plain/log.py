@@ -1,7 +1,5 @@
 """`PlainLog`: the files of a plain log, which are read several times."""
 
-from __future__ import annotations
-
 import io
 import math
 from collections import Counter

@@ -1,7 +1,5 @@
 """Recognises values that a logger has written as an object's address, without its fields."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

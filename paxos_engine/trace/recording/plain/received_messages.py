@@ -4,8 +4,6 @@ A leader may log the answer that it gets as `accepted`, with the acceptor in `fr
 may also log its own vote so, with the leader in `from`. Only the other lines tell the two apart.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """`ValueCount`: how many different values a plain log has, counted in bounded memory."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.trace.recording.plain.lines import NO_OP, PlainLine

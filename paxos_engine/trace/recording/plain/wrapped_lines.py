@@ -1,7 +1,5 @@
 """Takes the events of a plain log out of the field in which a logger has wrapped them."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Mapping
@@ -124,7 +122,7 @@ def unwrap(line: bytes, wrapper: str) -> Unwrapped:
         if count_events(line) > count_events(json.dumps(inside).encode()):
             refusal = _SECOND_EVENT.format(wrapper=quoted(wrapper))
         refusal = refusal or _ambiguity(record, _fields(inner), wrapper)
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):  # no such record
+    except ValueError, LookupError, TypeError, AttributeError, RecursionError:  # no such record
         return Unwrapped()
     return Unwrapped(inner, refusal) if type(content) in WRAPPERS[wrapper] else Unwrapped()
 

@@ -4,8 +4,6 @@ No other code may parse an event's text. The patterns here match what was releas
 as they are when a message is reworded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Translates the reasons and notes in the released events of nodes and drivers."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

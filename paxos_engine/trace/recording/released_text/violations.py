@@ -1,7 +1,5 @@
 """Released violations. `text` is shown as it is; only narrow rows and the verdict need fields."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Records when each cause blocked or delayed commands, and divides a wait among the causes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise
 from math import inf

@@ -1,7 +1,5 @@
 """Finds the smallest sets of active faults that block or delay commands at one moment."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from enum import Enum, auto
 from functools import partial

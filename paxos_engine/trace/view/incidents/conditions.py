@@ -1,7 +1,5 @@
 """Finds the faults of a cluster at one moment, and the nodes that it does not see."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from paxos_engine.faults.profiles import PERFECT

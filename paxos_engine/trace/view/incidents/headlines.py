@@ -1,7 +1,5 @@
 """Joins the incidents that a person would count as one, such as nodes that fail together."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """`Incident`: one fault or outage, with its extent and its effects."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.values import MAX_INSTANCE

@@ -1,7 +1,5 @@
 """The table of incidents: for each kind its words, its label, its remedy and how it acts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from enum import StrEnum

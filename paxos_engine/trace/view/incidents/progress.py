@@ -1,7 +1,5 @@
 """Samples a cluster's progress, to tell what is late from what is merely under way."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import pairwise
 from statistics import median

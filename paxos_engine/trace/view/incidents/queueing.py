@@ -1,7 +1,5 @@
 """`Queueing`: how long messages have lately waited for a link of limited bandwidth."""
 
-from __future__ import annotations
-
 from math import ceil, log2
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """`IncidentRecord`: tracks the incidents of a run, and stores the effects of each cause."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Says in a few words what an incident was. The texts come from the trace, and are not escaped."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """`WhatIf`: a cluster as it would be with only some of its faults, and what would stop it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from paxos_engine.trace.view.incidents.kinds import TRAITS, Condition

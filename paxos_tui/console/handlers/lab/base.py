@@ -1,7 +1,5 @@
 """Runs the lab's work off the UI thread, and brings the screen up to date afterwards."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import CancelledError
 from typing import TypeVar
@@ -84,7 +82,7 @@ class LabHandler(JobHandler):
                     lab.rewind(number)
                 result = work(lab, job)
                 lab.choices()  # cached by the lab; finding the next timer may take a while
-            except (LabError, CancelledError):
+            except LabError, CancelledError:
                 lab.go_to(timeline.moves)
                 raise
             finally:

@@ -1,7 +1,5 @@
 """Actions on a whole branch of the lab: other rules, the search for a violation, and saving."""
 
-from __future__ import annotations
-
 import math
 import os
 import shlex

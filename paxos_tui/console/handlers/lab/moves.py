@@ -1,7 +1,5 @@
 """Actions that select, deliver, lose and duplicate messages in the lab, and undo moves."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from paxos_engine.lab import Lab, LabError

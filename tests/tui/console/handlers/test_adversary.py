@@ -1,7 +1,5 @@
 """The keys `a` and `A` say what each profile does, and so does the reason for a wait."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

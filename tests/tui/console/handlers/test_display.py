@@ -1,7 +1,5 @@
 """Display actions and layout, tested on recorded traces without a cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Enter explains the item under the cursor, and each sentence links to its event."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

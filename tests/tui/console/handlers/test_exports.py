@@ -1,7 +1,5 @@
 """Exports of a part of a run, and screenshots."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 from xml.etree import ElementTree

@@ -1,7 +1,5 @@
 """At every event, the status tells of the gap of G what the gap pane and the trace do."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from itertools import groupby

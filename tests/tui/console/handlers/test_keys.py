@@ -1,7 +1,5 @@
 """Every key that acts on a cluster, tested on a real one; each test is one console session."""
 
-from __future__ import annotations
-
 import shutil
 from inspect import signature
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The lab's screen, driven by keys and mouse at 80x24."""
 
-from __future__ import annotations
-
 import threading
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Entering the lab from a live cluster, a recording and a scenario."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`S` names the files that a branch needs, and no key discards a move without a question."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

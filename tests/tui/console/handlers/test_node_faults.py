@@ -1,7 +1,5 @@
 """Node faults injected by keys: no command is lost, and a lost leader can be written off."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A split without a quorum stays readable, in the status line and in the message log."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """An explanation leaves the row that it explains on the screen, in every view and size."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.lab import Lab

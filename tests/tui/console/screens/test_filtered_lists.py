@@ -1,7 +1,5 @@
 """A click on a row that filtering has replaced is ignored."""
 
-from __future__ import annotations
-
 import pytest
 from textual import events
 from textual.widgets import OptionList

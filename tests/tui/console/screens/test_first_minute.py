@@ -1,7 +1,5 @@
 """What helps a newcomer and a lecturer: names of panes, the scenario list, narrated exports."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

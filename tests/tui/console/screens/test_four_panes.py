@@ -1,7 +1,5 @@
 """The main screen: four panes that keep their places, and lines whose words keep their distance."""
 
-from __future__ import annotations
-
 import re
 from itertools import product
 

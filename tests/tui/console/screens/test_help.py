@@ -1,7 +1,5 @@
 """Help begins with one small page, and explains every key, glyph and colour after it."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.lab import Lab

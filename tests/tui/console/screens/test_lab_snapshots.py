@@ -1,7 +1,5 @@
 """Snapshots of the lab at three terminal sizes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Snapshot tests of the nodes' panes, during a split."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_tui.picture.parts import ASCII, GLYPHS

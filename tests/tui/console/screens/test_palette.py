@@ -1,7 +1,5 @@
 """The command palette begins with what is useful now, and reaches every list by name."""
 
-from __future__ import annotations
-
 import pytest
 from textual.widgets import OptionList
 

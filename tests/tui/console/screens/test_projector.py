@@ -1,7 +1,5 @@
 """A lecturer steps through a scenario or a lesson with a clicker, in a small terminal."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Snapshot tests of the screen at three terminal sizes."""
 
-from __future__ import annotations
-
 from itertools import cycle
 from typing import Any
 

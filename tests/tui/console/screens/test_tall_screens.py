@@ -1,7 +1,5 @@
 """On a tall screen the panes share the height, and nothing moves while the user reads."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

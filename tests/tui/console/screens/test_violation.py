@@ -1,7 +1,5 @@
 """A broken rule on a running cluster stops the screen, with the evidence."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine.checks.agreement import ONE_VALUE

@@ -1,7 +1,5 @@
 """Colour is never the only carrier of a meaning: every difference can be read as text."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from itertools import combinations

@@ -1,7 +1,5 @@
 """The disk pane's display of unsynced writes."""
 
-from __future__ import annotations
-
 from paxos_engine import NOOP, ClusterView, Entry, Event, Header, ProposalNumber
 from paxos_engine.roles.events import AcceptedValue, Learned
 from paxos_tui.console.widgets.disk_pane import DiskPane

@@ -1,7 +1,5 @@
 """The footer has the same keys in the same places, and shows which are switched on."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """The heartbeat pane: each node's heartbeat source, and missed heartbeats."""
 
-from __future__ import annotations
-
 from paxos_engine import ClusterView
 from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from tests.tui.driving import recorded

@@ -1,7 +1,5 @@
 """The instance details: every command in full, the votes, and the leaders that learned it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

@@ -1,7 +1,5 @@
 """The instance table under a load, and lists that stop following, as a user meets them."""
 
-from __future__ import annotations
-
 import asyncio
 from operator import methodcaller
 

@@ -1,7 +1,5 @@
 """The message log under load, as the user sees it."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

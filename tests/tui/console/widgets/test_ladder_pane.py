@@ -1,7 +1,5 @@
 """The ladder pane: moving back, expanding, filtering, clearing, and the mouse."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

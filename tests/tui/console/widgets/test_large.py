@@ -1,7 +1,5 @@
 """A history of a million instances on the screen."""
 
-from __future__ import annotations
-
 import pytest
 
 from paxos_engine import NOOP, ClusterView, Entry, ProposalNumber

@@ -1,7 +1,5 @@
 """The big tables paint only what can be seen."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 

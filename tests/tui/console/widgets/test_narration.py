@@ -1,7 +1,5 @@
 """The narration and the event line of each scenario agree with its events."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

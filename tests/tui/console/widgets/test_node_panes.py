@@ -1,7 +1,5 @@
 """The panes of the nodes in the console: where they are, and what keys and clicks do there."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

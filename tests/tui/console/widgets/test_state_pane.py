@@ -1,7 +1,5 @@
 """The state pane gives keys the room that it has."""
 
-from __future__ import annotations
-
 import pytest
 from rich.cells import cell_len
 

@@ -1,7 +1,5 @@
 """The explanation pane selects, scrolls to and follows sentences that wrap over several lines."""
 
-from __future__ import annotations
-
 import re
 
 import pytest
