@@ -1,11 +1,9 @@
 """How long work reports its progress, and how its stages share one bar."""
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import Final, TypeAlias, TypeVar
+from typing import Final
 
-T = TypeVar("T")
-
-Progress: TypeAlias = Callable[[int, int], object]
+type Progress = Callable[[int, int], object]
 """Called with the events done and their total (0 if unknown). It may raise to cancel."""
 
 CHUNK: Final = 2_000
@@ -38,7 +36,7 @@ def stages(progress: Progress | None, *weights: int) -> list[Progress]:
     return [stage(sum(weights[:at]), weight) for at, weight in enumerate(weights)]
 
 
-def reporting(items: Iterable[T], total: int, progress: Progress) -> Iterator[T]:
+def reporting[T](items: Iterable[T], total: int, progress: Progress) -> Iterator[T]:
     """Yield `items`, of which there are `total`, and report after every `CHUNK` of them."""
     for done, item in enumerate(items, 1):
         yield item

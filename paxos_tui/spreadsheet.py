@@ -5,9 +5,9 @@ import csv
 import io
 import re
 from collections.abc import Iterable
-from typing import Final, TypeAlias
+from typing import Final
 
-Cell: TypeAlias = str | int | float | None
+type Cell = str | int | float | None
 """Text, a number, or None for an empty cell."""
 
 _FORMULA_START: Final = re.compile(r"(?:^|(?<=[;\t\r\n]))(?=[\s\"]*[=+\-@＝＋－＠])")  # noqa: RUF001

@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
     from aiohttp import ClientWebSocketResponse
@@ -92,10 +92,7 @@ class Page:
         await self.call("Input.dispatchKeyEvent", type="keyUp", **event)
 
 
-P = TypeVar("P", bound=Page)
-
-
-class Browser(Generic[P]):
+class Browser[P: Page]:
     """A running Chromium. Each profile has its own cookies, storage and cache."""
 
     def __init__(self, socket: ClientWebSocketResponse, page_class: type[P], pid: int) -> None:
@@ -159,7 +156,7 @@ class Browser(Generic[P]):
 
 
 @asynccontextmanager
-async def chromium(folder: Path, page_class: type[P]) -> AsyncIterator[Browser[P]]:
+async def chromium[P: Page](folder: Path, page_class: type[P]) -> AsyncIterator[Browser[P]]:
     """Run Chromium with its files in `folder`. It can reach only this machine."""
     import aiohttp  # noqa: PLC0415 - only the extra has it
 

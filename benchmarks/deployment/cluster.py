@@ -7,7 +7,7 @@ import os
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 import psutil  # type: ignore[import-untyped]
 
@@ -21,7 +21,7 @@ from benchmarks.systems.compared import BATCH
 from benchmarks.systems.deployed import Deployed
 from paxos_engine.distributed.spec import Options
 
-Deploy: TypeAlias = Callable[[], AbstractContextManager[Deployed]]
+type Deploy = Callable[[], AbstractContextManager[Deployed]]
 
 OURS: Final = "ours, processes"
 BATCHING: Final = "ours, processes, batching"

@@ -1,9 +1,9 @@
 """Faulty and correct Paxos files for `paxos-tui grade`, each a small edit of one example."""
 
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
-Edits: TypeAlias = dict[str, str]
+type Edits = dict[str, str]
 """Text of the example, and what replaces its first occurrence."""
 
 EXAMPLE: Final = Path(__file__).with_name("paxos_example.py.txt")

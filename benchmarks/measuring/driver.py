@@ -7,7 +7,7 @@ reply callback; a waiting thread would add thread switches to the measurement.
 import threading
 import time
 from collections.abc import Callable
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from benchmarks.measuring.harness import percentile
 
@@ -17,13 +17,13 @@ TIMEOUT = 60.0
 MIN_REPLIES = 20
 """The minimum number of replies from which a rate is computed."""
 
-OnReply: TypeAlias = Callable[[BaseException | None], None]
+type OnReply = Callable[[BaseException | None], None]
 """Called once per command, with None on success and the exception on failure."""
 
-Submit: TypeAlias = Callable[[OnReply], None]
+type Submit = Callable[[OnReply], None]
 """Submits one command."""
 
-Clock: TypeAlias = Callable[[], float]
+type Clock = Callable[[], float]
 
 
 class Collector(Protocol):

@@ -7,18 +7,17 @@ round, from samples taken close together, and their median is reported.
 import statistics
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
-Sample: TypeAlias = Mapping[str, float]
+type Sample = Mapping[str, float]
 """One measurement: the values by figure name, which includes the unit."""
 
-Sampler: TypeAlias = Callable[[], Sample]
+type Sampler = Callable[[], Sample]
 """Takes one sample."""
 
-Samples: TypeAlias = Mapping[str, Sequence[Sample]]
+type Samples = Mapping[str, Sequence[Sample]]
 """The samples of each row, one per round."""
 
-Progress: TypeAlias = Callable[[str], None]
+type Progress = Callable[[str], None]
 """Called with a description of the next step."""
 
 

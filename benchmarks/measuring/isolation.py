@@ -3,16 +3,13 @@
 import multiprocessing
 from collections.abc import Callable
 from multiprocessing.connection import Connection
-from typing import Any, Final, ParamSpec, TypeVar
-
-P = ParamSpec("P")
-T = TypeVar("T")
+from typing import Any, Final
 
 EXIT_TIMEOUT: Final = 10.0
 """Seconds that a process has to clean up and end."""
 
 
-def run_isolated(task: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
+def run_isolated[**P, T](task: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
     """Run a picklable `task` in a new process; return its result or raise its exception.
 
     Raises:

@@ -5,9 +5,9 @@ import re
 from collections.abc import Iterable
 from functools import cache
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
-Location: TypeAlias = tuple[str, int]
+type Location = tuple[str, int]
 """A file name and a line number."""
 
 ROOT: Final = Path(__file__).parents[2]

@@ -15,7 +15,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from benchmarks import report
 from benchmarks.measuring import machine
@@ -37,7 +37,7 @@ REPLY: Final = b"a"
 END: Final = b"."
 IDENT: Final = slice(1, 9)
 
-Address: TypeAlias = tuple[str, int]
+type Address = tuple[str, int]
 
 
 def run(

@@ -4,7 +4,7 @@ Time is simulated, so a seed gives the same figures on every machine.
 """
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from benchmarks.measuring.harness import Progress, Table, make_rows
 from benchmarks.measuring.scale import Scale
@@ -31,7 +31,7 @@ SERIAL_SECONDS: Final = 30.0
 
 SETTLE: Final = 3.0
 
-Measure: TypeAlias = Callable[[str, int], float]
+type Measure = Callable[[str, int], float]
 
 
 class LossyWorld(World):

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import product
 from statistics import mean
-from typing import Final, TypeAlias
+from typing import Final
 
 from benchmarks.measuring.harness import Progress, Table
 from benchmarks.measuring.scale import Scale
@@ -55,7 +55,7 @@ class WideWorld(NarrowWorld):
         return self.now - start
 
 
-Situation: TypeAlias = Callable[[WideWorld, str, int], float]
+type Situation = Callable[[WideWorld, str, int], float]
 
 
 def lost_quorum(world: WideWorld, value: str, count: int) -> float:

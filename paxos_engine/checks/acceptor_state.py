@@ -9,7 +9,7 @@ Memory: one row of integers per uncompacted vote, as on the acceptor itself; up 
 
 from collections import OrderedDict
 from collections.abc import Iterator
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.checks.base import InvariantCheck, digest
 from paxos_engine.checks.votetable import VoteRow, VoteTable
@@ -33,7 +33,7 @@ MAX_SUPERSEDED_VOTES: Final = 8
 
 WIPE: Final = "wipe"
 
-PromiseKey: TypeAlias = tuple[ProposalNumber, int, int | None]
+type PromiseKey = tuple[ProposalNumber, int, int | None]
 """Identifies a promise: proposal number, first instance, last instance."""
 
 

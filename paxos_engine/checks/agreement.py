@@ -7,7 +7,7 @@ single value is chosen.)
 
 from collections import OrderedDict
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from msgspec import Struct
 
@@ -42,7 +42,7 @@ Older ones keep only a digest, the number and the deciding vote: enough to detec
 """
 
 
-_Vote: TypeAlias = tuple[AcceptedValue, int]
+type _Vote = tuple[AcceptedValue, int]
 """A vote, and the `seq` of its entry."""
 
 
@@ -54,7 +54,7 @@ class Decided(Struct, frozen=True, gc=False):
     evidence: tuple[int, ...]
 
 
-_Decision: TypeAlias = tuple[int, int, int, int]
+type _Decision = tuple[int, int, int, int]
 """A compact decision: value digest, round, rank, and the `seq` of the deciding vote.
 
 It holds only integers, so the garbage collector need not track a million of them.

@@ -2,7 +2,7 @@
 
 from bisect import bisect_right
 from collections.abc import Iterable
-from typing import Any, ClassVar, Final, Generic, NamedTuple, TypeAlias, TypeVar
+from typing import Any, ClassVar, Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -11,15 +11,13 @@ from paxos_engine.roles.values import Command, Value, commands_of
 from paxos_engine.trace.value_text import brief
 from paxos_engine.trace.violation_text import sentence_parts
 
-T = TypeVar("T")
-
 DURABILITY_EVENTS: Final = (Synced, Crashed, Failed, Restarted)
 """The events that affect durability; every user of `DurabilityTracker` must watch them."""
 
 MAX_INTERVAL_LENGTH: Final = 65_536
 """Maximum instances checked or tracked per interval; a trace may claim one of 2^48."""
 
-WatchedTypes: TypeAlias = tuple[type[Any], ...]
+type WatchedTypes = tuple[type[Any], ...]
 """Event types and message types; a message type selects the `Sent` events that carry it."""
 
 
@@ -71,7 +69,7 @@ def violated(entry: Entry, rule: str, kind: str, *earlier: int, **fields: object
     return new_violation(rule, kind, (*earlier, entry.seq), node=entry.node, **subject | fields)
 
 
-class DurabilityTracker(Generic[T]):
+class DurabilityTracker[T]:
     """Buffers the items that nodes have written until they are synced.
 
     An item is durable once a `synced` event covers its mark. A crash loses unsynced items, unless

@@ -1,10 +1,8 @@
 """Groups a leader's `Applied` events, one per command, by instance."""
 
-from typing import TypeAlias
-
 from paxos_engine.roles.events import Applied, Entry
 
-AppliedRow: TypeAlias = tuple[int, Applied]
+type AppliedRow = tuple[int, Applied]
 """The `seq` and the `Applied` event of one command."""
 
 

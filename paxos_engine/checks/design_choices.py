@@ -10,7 +10,7 @@ the last `MAX_PENDING_RESULTS` results.
 
 from collections import OrderedDict, defaultdict
 from collections.abc import Callable, Iterable
-from typing import ClassVar, Final, TypeAlias, TypeVar
+from typing import ClassVar, Final
 
 from paxos_engine.checks import new_disks
 from paxos_engine.checks.acceptor_state import AcceptorTracker, TrackedAcceptor
@@ -38,9 +38,7 @@ from paxos_engine.roles.messages import Accepted, Decision, Promise
 from paxos_engine.roles.values import ZERO, ProposalNumber
 from paxos_engine.trace.reports import highest_reports
 
-C = TypeVar("C", bound=InvariantCheck)
-
-_Execution: TypeAlias = tuple[int, str, int]
+type _Execution = tuple[int, str, int]
 """The instance, client and sequence of an applied command."""
 
 OUR_RULES: Final = {
@@ -325,5 +323,5 @@ _MISPLACED_ANSWERS: Final = ("answer unapplied", "answer of another", "answer of
 """What a repeated answer, or a read without an instance, also looks like."""
 
 
-def _find(kind: type[C], checks: Iterable[InvariantCheck]) -> C:
+def _find[C: InvariantCheck](kind: type[C], checks: Iterable[InvariantCheck]) -> C:
     return next(check for check in checks if isinstance(check, kind))

@@ -1,7 +1,7 @@
 """`SafetyChecker`: runs all safety checks over one trace."""
 
 from collections.abc import Callable, Mapping
-from typing import Any, ClassVar, Final, TypeAlias
+from typing import Any, ClassVar, Final
 
 from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.checks.base import Invariant, InvariantCheck
@@ -21,7 +21,7 @@ from paxos_engine.trace.level import TraceLevel
 MAX_VIOLATIONS: Final = 100
 """How many violations are kept; the first is the one that matters."""
 
-_Observe: TypeAlias = Callable[[Entry], Violation | None]
+type _Observe = Callable[[Entry], Violation | None]
 
 
 class SafetyChecker:

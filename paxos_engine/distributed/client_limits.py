@@ -10,12 +10,10 @@ import select
 import socket
 import time
 from collections.abc import Callable, Iterator
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos_engine.runtime.openfiles import raise_file_limit
 from paxos_engine.storage.disk import StorageError
-
-T = TypeVar("T")
 
 MAX_CLIENTS: Final = 512
 """The most programs that a client node serves, and the most subscriptions that a leader does."""
@@ -51,7 +49,7 @@ class FileReserve:
             self._sweep_at = now + SWEEP_SECONDS
             self._sweep(GRACE_SECONDS)
 
-    def open_file(self, open_: Callable[[], T]) -> T:
+    def open_file[T](self, open_: Callable[[], T]) -> T:
         """Return `open_()`, and make room for it if clients have just taken every descriptor."""
         deadline = time.monotonic() + RECLAIM_SECONDS
         while True:

@@ -9,12 +9,10 @@ from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future, wait
 from functools import partial
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 from paxos_engine.distributed.log_format import printable
 from paxos_engine.distributed.spec import ClusterSpec
-
-T = TypeVar("T")
 
 HANG_SECONDS: Final = 2.0
 """How long a short call may take before its disk counts as hanging."""
@@ -47,7 +45,7 @@ class DiskWorker:
         self._began_at = 0.0
         self._lock = threading.Condition()
 
-    def submit(
+    def submit[T](
         self, directory: Path, function: Callable[[], T], *, is_long: bool = False
     ) -> Future[T]:
         """Queue a call that uses `directory`."""

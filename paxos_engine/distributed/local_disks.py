@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection
 from concurrent.futures import wait
 from contextlib import suppress
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -20,8 +20,6 @@ from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.wal import next_log_file
 from paxos_engine.system_files import without_system_files
-
-T = TypeVar("T")
 
 MIN_READ_SECONDS: Final = 0.1
 """What a read gets after another disk has used up the time."""
@@ -88,7 +86,7 @@ class LocalDisks:
         found = self._read(nodes, partial(holds, self._spec))
         return [node for node in nodes if found.get(node.name)]
 
-    def _read(self, nodes: Nodes, read: Callable[[NodeStatus], T]) -> dict[str, T]:
+    def _read[T](self, nodes: Nodes, read: Callable[[NodeStatus], T]) -> dict[str, T]:
         """Return the result of `read` for each node whose disk gives it in time."""
         results = {}
         for node in nodes:  # one at a time, because a whole log may be in memory

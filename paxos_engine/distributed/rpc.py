@@ -4,7 +4,7 @@ import contextlib
 import itertools
 import time
 from collections.abc import Callable, Iterable
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 import msgspec
 import zmq
@@ -25,8 +25,6 @@ from paxos_engine.distributed.transport import (
 )
 from paxos_engine.distributed.versions import earlier_version, other_version
 from paxos_engine.wire.codec import VERSION
-
-T = TypeVar("T")
 
 POLL_MILLISECONDS: Final = 20
 """How often a waiting caller checks its connection."""
@@ -72,7 +70,7 @@ class Response(msgspec.Struct, array_like=True):
     is_full: bool = False
     version: int = 0
 
-    def result(self, reply_type: type[T]) -> T:
+    def result[T](self, reply_type: type[T]) -> T:
         """Return the decoded reply; RpcError if the request was refused."""
         if self.error:
             raise (TooManyClients if self.is_full else RpcError)(self.error)
@@ -248,7 +246,7 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
             return response
         return None
 
-    def call(self, request: object, reply_type: type[T], timeout: float) -> T:
+    def call[T](self, request: object, reply_type: type[T], timeout: float) -> T:
         """Send a request once, and wait for its reply.
 
         Raises:
@@ -293,7 +291,7 @@ def _descriptor(frame: zmq.Frame) -> int:
     return int(frame.get(zmq.SRCFD))
 
 
-def _decode(data: bytes | msgspec.Raw, expected: type[T]) -> T:
+def _decode[T](data: bytes | msgspec.Raw, expected: type[T]) -> T:
     try:
         return msgspec.msgpack.decode(data, type=expected)
     except _DECODE_ERRORS as error:

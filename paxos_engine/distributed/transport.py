@@ -8,7 +8,7 @@ import os
 import time
 from collections.abc import Iterator, Mapping
 from socket import AF_INET6, create_connection, create_server
-from typing import Final, TypeAlias
+from typing import Final
 
 import zmq
 
@@ -18,7 +18,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.resolver import RESOLVE_INTERVAL, poll_address
 from paxos_engine.wire.pump import PortInUse
 
-Socket: TypeAlias = zmq.Socket[bytes]
+type Socket = zmq.Socket[bytes]
 
 MAX_MESSAGE_BYTES: Final = 1 << 20
 """The largest message that a listener accepts. ZeroMQ disconnects whoever sends more."""

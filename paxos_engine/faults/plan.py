@@ -12,13 +12,13 @@ import random
 import threading
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import asdict, fields, replace
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from paxos_engine.faults.bandwidth import DEFAULT_MAX_QUEUED, Bandwidth
 from paxos_engine.faults.profiles import PERFECT, PROFILES, LinkFaults
 from paxos_engine.faults.rules import CALM, FaultRules, Link
 
-Observer: TypeAlias = Callable[[dict[str, Any], str], None]
+type Observer = Callable[[dict[str, Any], str], None]
 
 
 class DatagramCopy(NamedTuple):

@@ -6,14 +6,14 @@ Events carry the fault plan as a dict, which their readers parse into these rule
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import msgspec
 
 from paxos_engine.faults.bandwidth import Bandwidth, host_of
 from paxos_engine.faults.profiles import PERFECT, PROFILES, LinkFaults
 
-Link: TypeAlias = tuple[str, str]
+type Link = tuple[str, str]
 
 CLIENT_NAME: Final = re.compile(r"C\d+")
 """Matches client ids; a partition does not affect a client unless it names that client."""

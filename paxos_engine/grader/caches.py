@@ -8,12 +8,12 @@ pure function changes nothing, and a stale one is as stale as it would be in a r
 import functools
 from collections.abc import Callable, Hashable
 from types import FunctionType
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from paxos_engine.grader.modules import UserModules
 from paxos_engine.grader.objects import ObjectCodec
 
-Entry: TypeAlias = tuple[Callable[..., Any], Hashable, Any]
+type Entry = tuple[Callable[..., Any], Hashable, Any]
 """A function, its arguments and its result. It is a plain tuple, since a node's state holds it."""
 
 

@@ -1,7 +1,6 @@
 """The rules that a report cites as what a correct Paxos does."""
 
 from enum import StrEnum
-from typing import TypeAlias
 
 from paxos_engine.grader.alone.rules import Rule
 
@@ -42,4 +41,4 @@ class LogRule(StrEnum):
     VOTES = "an acceptor votes unless it has promised a higher number"
 
 
-CitedRule: TypeAlias = Rule | CodeRule | LogRule
+type CitedRule = Rule | CodeRule | LogRule

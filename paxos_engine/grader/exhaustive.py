@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache
 from itertools import chain, combinations
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.grader.budget import LOOKUP_COST, TURN_COST, Budget
 from paxos_engine.grader.counterexample import (
@@ -52,10 +52,10 @@ class Mail(NamedTuple):
         return Move("", self.peer, self.message).input
 
 
-Path: TypeAlias = tuple[Mail, ...]
+type Path = tuple[Mail, ...]
 """What one node gets in a turn."""
 
-Cluster: TypeAlias = tuple[int, ...]
+type Cluster = tuple[int, ...]
 """The ids of all nodes: both proposers, then the acceptors."""
 
 

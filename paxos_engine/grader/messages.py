@@ -5,9 +5,9 @@ and `arguments_of` turns them back into plain values.
 """
 
 from functools import lru_cache
-from typing import Any, Final, Literal, NamedTuple, TypeAlias
+from typing import Any, Final, Literal, NamedTuple
 
-Kind: TypeAlias = Literal[
+type Kind = Literal[
     "prepare",
     "promise",
     "accept",
@@ -21,7 +21,7 @@ Kind: TypeAlias = Literal[
     "other slot",
 ]
 
-PlainMessage: TypeAlias = tuple[Any, ...]
+type PlainMessage = tuple[Any, ...]
 """A message as built-in tuples, which `marshal` can pass between the processes."""
 
 CACHED_MESSAGES: Final = 8192
@@ -102,7 +102,7 @@ class Message(NamedTuple):
         return self.matches(other.kind, other.number) if self.has_number else self == other
 
 
-Input: TypeAlias = Message
+type Input = Message
 """A message as a node gets it: an answer names its acceptor, and a vote lacks its value."""
 
 TIMEOUT: Final = Message("timeout")

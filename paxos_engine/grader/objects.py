@@ -21,13 +21,13 @@ from types import (
     ModuleType,
     NoneType,
 )
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from paxos_engine.grader.modules import is_built_in, is_importable
 
 ATOMS: Final = frozenset({NoneType, bool, int, float, str, bytes})
 
-Reduced: TypeAlias = tuple[Any, ...]
+type Reduced = tuple[Any, ...]
 """What `__reduce__` returns: how to make an object, and then how to fill it."""
 
 _MUTABLE_BASES: Final = (OrderedDict, defaultdict, dict, set, deque, list)

@@ -7,7 +7,7 @@ classes named here, so an untrusted file can be invalid but cannot execute code.
 
 import zlib
 from collections.abc import Iterable, Iterator
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import msgspec
 from msgspec import Struct
@@ -32,7 +32,7 @@ _ZLIB_MAGIC: Final = b"x"
 
 _CODEC: Final = Codec("", b"", MAX_COALESCE_BYTES)
 
-NodeInput: TypeAlias = tuple[int, Input]
+type NodeInput = tuple[int, Input]
 """A node index and one input of that node."""
 
 

@@ -3,7 +3,7 @@
 from collections import deque
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.node.inputs import MISSED, Input
@@ -19,7 +19,7 @@ class NodeCheckpoint(NamedTuple):
     node: ReplayNode
 
 
-QueueItem: TypeAlias = tuple[int, Input | NodeCheckpoint]
+type QueueItem = tuple[int, Input | NodeCheckpoint]
 """A node index, and an input or checkpoint of that node."""
 
 

@@ -2,7 +2,7 @@
 
 from collections import deque
 from collections.abc import Iterator, Sequence
-from typing import Final, NamedTuple, Protocol, TypeAlias
+from typing import Final, NamedTuple, Protocol
 
 from paxos_engine.journal.blocks import VERBATIM, Stamps, decode_verbatim, without_sentences
 from paxos_engine.journal.codec import NodeInput, version_error
@@ -12,7 +12,7 @@ from paxos_engine.node.inputs import MISSED, Input, Order, Turn
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Delayed, Duplicated, Entry, Event, Lost, Skipped, ValueChosen
 
-InputPosition: TypeAlias = tuple[int, int]
+type InputPosition = tuple[int, int]
 """A block's number, and how many of one node's inputs in that block lie before the position."""
 
 _TRAILING: Final = (ValueChosen, Lost, Delayed, Duplicated)

@@ -1,16 +1,16 @@
 """Follows one instance through the events: what each leader has heard, and when it changed."""
 
 from collections.abc import Iterable
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accepted, Promise
 from paxos_engine.roles.values import ProposalNumber, Value
 
-Field: TypeAlias = Literal["number", "promised", "accepted", "value"]
+Field = Literal["number", "promised", "accepted", "value"]
 """A line of the state under a node's name."""
 
-_Heard: TypeAlias = dict[tuple[str, ProposalNumber], dict[str, int]]
+type _Heard = dict[tuple[str, ProposalNumber], dict[str, int]]
 """(leader, number) -> acceptor -> the `seq` at which its reply first arrived."""
 
 _MEMORY_LOSSES: Final = (ev.Crashed, ev.Restarted)

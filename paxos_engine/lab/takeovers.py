@@ -9,7 +9,7 @@ between, and undelivered messages may arrive much later. Each branch uses only s
 import random
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
@@ -22,7 +22,7 @@ from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.simulation.cut import LabError
 
-Moves: TypeAlias = Iterator[str]
+type Moves = Iterator[str]
 """Each move is made before the next one is generated."""
 
 MAX_TAKEOVERS: Final = 4

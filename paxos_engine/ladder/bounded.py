@@ -2,13 +2,9 @@
 
 from collections import deque
 from collections.abc import Hashable
-from typing import TypeVar
-
-K = TypeVar("K", bound=Hashable)
-V = TypeVar("V")
 
 
-class BoundedDict(dict[K, V]):
+class BoundedDict[K: Hashable, V](dict[K, V]):
     """Keeps the `max_size` keys that were added last. Change it only with `put`."""
 
     def __init__(self, max_size: int) -> None:

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable, Iterator
 from enum import IntEnum
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import Row, RowMessage
@@ -11,7 +11,7 @@ from paxos_engine.trace.event_text import DOWN_REASONS
 from paxos_engine.trace.value_text import format_instance_range
 from paxos_engine.trace.wording import counted
 
-Tone: TypeAlias = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
+type Tone = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
 """The semantic category of a label part, which selects its style."""
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Hashable, Sequence
 from functools import lru_cache
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from msgspec import Struct
 
@@ -37,7 +37,7 @@ RESPONSE_KINDS: Final = frozenset({"promise", "accepted", "nack", "compacted", "
 REPEATED_KINDS: Final = frozenset({"rejoin", "take-snapshot", "admit"})
 """The row kinds that are sent again with every heartbeat, for as long as a new disk waits."""
 
-_Links: TypeAlias = frozenset[tuple[str, str]]
+type _Links = frozenset[tuple[str, str]]
 
 
 def topic_of(message: RowMessage) -> Hashable:

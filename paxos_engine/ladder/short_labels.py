@@ -4,7 +4,7 @@ A full label names the nodes of each such message. A short one counts them: the 
 """
 
 from collections.abc import Container, Iterator
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.ladder.label_parts import (
     LabelPart,
@@ -23,7 +23,7 @@ from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles.events import GapFound, Suspected
 
-Label: TypeAlias = list[LabelPart]
+type Label = list[LabelPart]
 
 _COUNTED_KINDS: Final = frozenset(
     {"request", "accept", "reply", "decision", "prepare", "pre-vote", "pre-vote-reply"}

@@ -5,7 +5,7 @@ complete record of a run. `journal/` stores and replays them.
 """
 
 from collections.abc import Sequence
-from typing import Any, Final, Literal, TypeAlias
+from typing import Any, Final, Literal
 
 from msgspec import Struct
 
@@ -13,7 +13,7 @@ from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Record, Role
 from paxos_engine.roles.leader import PaxosLeader
 
-CallName: TypeAlias = Literal[
+type CallName = Literal[
     "submit",
     "open session",
     "ask first",
@@ -126,7 +126,7 @@ class Order(Struct, frozen=True, array_like=True, tag=2):
 MISSED: Final = Order("missed")
 """Marks dropped inputs: the node cannot be replayed past this point."""
 
-Input: TypeAlias = Turn | RoleCall | Order
+type Input = Turn | RoleCall | Order
 
 
 def written_off(role: Role) -> tuple[str, ...]:

@@ -7,7 +7,7 @@ for both drivers, which state a crash loses, how the WAL is replayed, and when a
 from collections import Counter
 from collections.abc import Callable, Iterable
 from itertools import islice
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 from paxos_engine.node.cycle import NodeCycle, Publish, Transport
 from paxos_engine.node.inputs import Call, Input, Order, RoleCall, Turn, dispatch_call, written_off
@@ -36,13 +36,13 @@ from paxos_engine.storage.disk import (
     empty_disk_records,
 )
 
-Action: TypeAlias = Callable[[float], Effects]
+type Action = Callable[[float], Effects]
 """A call into the role: now -> effects. It must use `Node.call` to be replayable."""
 
-InputSink: TypeAlias = Callable[[Input], None]
+type InputSink = Callable[[Input], None]
 """Called with each input of a node, in order."""
 
-Status: TypeAlias = Literal["up", "failed", "paused", "crashed", "broken"]
+type Status = Literal["up", "failed", "paused", "crashed", "broken"]
 """A node's status.
 
 A failed node neither sends nor receives but keeps its memory, a paused node does not run, a crashed

@@ -7,7 +7,6 @@ message depends on a lazy record, which is written with the next sync, or after 
 """
 
 from collections.abc import Iterable
-from typing import TypeAlias
 
 from msgspec import Struct, field
 
@@ -67,7 +66,7 @@ class DisksRecord(Struct, frozen=True, gc=False):
     is_joining: bool
 
 
-Record: TypeAlias = (
+type Record = (
     PromiseRecord
     | AcceptRecord
     | RoundRecord

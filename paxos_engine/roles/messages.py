@@ -11,7 +11,7 @@ objects and cannot start a cycle, so the garbage collector skips them (`gc=False
 """
 
 from collections.abc import Iterable, Iterator
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 
@@ -391,7 +391,7 @@ class TakeSnapshot(Struct, frozen=True, gc=False):
         return f"take-snapshot up to {self.up_to}"
 
 
-Message: TypeAlias = (
+Message = (
     Prepare
     | Promise
     | Accept

@@ -2,11 +2,10 @@
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
-from typing import TypeAlias
 
 from paxos_engine.roles.values import ProposalNumber, Value
 
-Vote: TypeAlias = tuple[ProposalNumber, Value]
+type Vote = tuple[ProposalNumber, Value]
 """The proposal number and value last accepted for an instance."""
 
 

@@ -3,9 +3,6 @@
 import contextlib
 import threading
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
 class AsyncCondition(threading.Condition):
@@ -21,7 +18,7 @@ class AsyncCondition(threading.Condition):
         while self._wakers:
             self._wakers.pop()()
 
-    async def wait_for_async(self, predicate: Callable[[], T]) -> T:
+    async def wait_for_async[T](self, predicate: Callable[[], T]) -> T:
         """Return the first true result of `predicate`, which runs with the lock held.
 
         The caller must not hold the lock. Nothing is awaited after that result, so cancelling

@@ -4,13 +4,11 @@ import threading
 from collections.abc import Callable
 from concurrent.futures import Future
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos_engine.runner import timed_join
 from paxos_engine.runtime.shutdown import POLL_SECONDS, in_background
 from paxos_engine.storage.disk import StorageError
-
-T = TypeVar("T")
 
 MAX_POLLS: Final = round(60 / POLL_SECONDS)
 """A minute for each node. A clock would also count the time in which the program does not run."""
@@ -32,7 +30,7 @@ class DiskCall:
         self._polls = 0
         self._node = node
 
-    def run(self, function: Callable[[], T], discard: Callable[[T], None] = lambda _: None) -> T:
+    def run[T](self, function: Callable[[], T], discard: Callable[[T], None] = lambda _: None) -> T:
         """Return the result of `function`. One that comes too late is passed to `discard`.
 
         Raises:

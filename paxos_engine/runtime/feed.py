@@ -3,14 +3,12 @@
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
-from typing import Generic, Self, TypeVar
+from typing import Self
 
 from paxos_engine.runtime.async_condition import AsyncCondition
 
-Item = TypeVar("Item", bound=tuple[object, ...])
 
-
-class Feed(ABC, Generic[Item]):
+class Feed[Item: tuple[object, ...]](ABC):
     """Items for any thread or task, each of which is read once.
 
     Args:

@@ -2,12 +2,10 @@
 
 import socket
 from collections.abc import Callable
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
-def call_interruptibly(
+def call_interruptibly[T](
     lock: Any, function: Callable[..., T], *args: object, cleanup: Callable[[], None] = lambda: None
 ) -> T:
     """Return `function(*args)`. If that raises, free its re-entrant `lock`, and call `cleanup`."""

@@ -10,7 +10,7 @@ import selectors
 import threading
 import time
 from collections.abc import Callable, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.roles.effects import earliest
 from paxos_engine.runner import THREADS, Runner, timed_join
@@ -32,7 +32,7 @@ pause for the UI.
 IDLE_SLEEP: Final = 0.0001
 """Seconds for which a loop releases the GIL when the scheduler picks no node."""
 
-PickNodes: TypeAlias = Callable[[list[RunningNode], float], list[RunningNode]]
+type PickNodes = Callable[[list[RunningNode], float], list[RunningNode]]
 """Given the runnable nodes and the time in seconds, returns the nodes that get a turn now."""
 
 

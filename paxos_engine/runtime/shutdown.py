@@ -3,7 +3,7 @@
 import threading
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.runner import timed_join
 from paxos_engine.runtime.loop import NodeLoop
@@ -13,7 +13,7 @@ HANG_SECONDS: Final = 10.0
 
 POLL_SECONDS: Final = 0.1
 
-Step: TypeAlias = Callable[[], None]
+type Step = Callable[[], None]
 
 
 def close_nodes(

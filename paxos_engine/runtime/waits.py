@@ -6,7 +6,7 @@ import time
 import weakref
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos_engine.caller import call_site, check_callback
 from paxos_engine.runner import HAS_THREADS
@@ -26,12 +26,11 @@ REMINDER_SECONDS: Final = 2.0
 START_SECONDS: Final = 1.0
 """How long a blocked caller gives another thread to call `start`, before it gets an error."""
 
-T = TypeVar("T")
 
 _log = logging.getLogger(__name__)
 
 
-class ReplyFuture(Future[T]):
+class ReplyFuture[T](Future[T]):
     """The future of a command, or of a new disk's admission.
 
     Args:

@@ -3,9 +3,9 @@
 import re
 from bisect import bisect_right
 from collections import Counter
-from typing import Final, TypeAlias
+from typing import Final
 
-KeyPath: TypeAlias = tuple[str | int, ...]
+type KeyPath = tuple[str | int, ...]
 """Keys from the outermost on; a number is the position in an array of tables, from 0."""
 
 _HEADER: Final = re.compile(r"\s*(\[\[?)\s*([\w.-]+)\s*\]\]?")

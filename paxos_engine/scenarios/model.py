@@ -3,17 +3,17 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 from paxos_engine.roles.acceptor import PAGE_BYTES
 from paxos_engine.roles.assembly.rule_set import USER_CODE, RuleSet, is_variant_name
 from paxos_engine.scenarios.actions import Action, SwitchRules
 from paxos_engine.scenarios.patterns import EventPattern, MessagePattern
 
-RuleScope: TypeAlias = Literal["both", "right", "wrong"]
+RuleScope = Literal["both", "right", "wrong"]
 """Whether a step or aside applies under the right rules, the wrong rule, or both."""
 
-Subject: TypeAlias = Literal["votes", "time"]
+Subject = Literal["votes", "time"]
 """What a story is about: promises and votes, or heartbeats and waiting."""
 
 DEFAULT_START: Final = "lab"
@@ -56,7 +56,7 @@ class Elapsed:
     seconds: float
 
 
-Trigger: TypeAlias = EventPattern | Quiet | Elapsed
+type Trigger = EventPattern | Quiet | Elapsed
 """The condition that a step waits for."""
 
 

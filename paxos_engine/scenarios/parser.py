@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import Final, TypeVar, cast
+from typing import Final, cast
 
 from paxos_engine.caller import user_path
 from paxos_engine.checks.invariants import INVARIANTS
@@ -63,8 +63,6 @@ MAX_RULE_LINES: Final = 3
 """The pseudocode stays on the screen during a task, where room is short."""
 
 _SOURCE_FIELDS: Final = ("source", "at", "after", "wrong", "edition")
-
-T = TypeVar("T")
 
 
 class ScenarioError(ValueError):
@@ -235,7 +233,7 @@ def _parse_revision(table: TomlTable) -> int | None:
     return revision
 
 
-def _parse_line(table: TomlTable, key: str, text: str, parser: Callable[[str], T]) -> T:
+def _parse_line[T](table: TomlTable, key: str, text: str, parser: Callable[[str], T]) -> T:
     """Parse a pattern or action, adding the file and line to any error."""
     if len(text) > MAX_LINE_CHARACTERS:
         raise table.error(
@@ -372,7 +370,7 @@ class _TableParser:
     def _events(self, table: TomlTable, key: str) -> tuple[EventPattern, ...]:
         return tuple(self._parse_checked(table, key, t, event_pattern) for t in table.texts(key))
 
-    def _parse_checked(
+    def _parse_checked[T](
         self, table: TomlTable, key: str, text: str, parser: Callable[[str], T]
     ) -> T:
         found = _parse_line(table, key, text, parser)

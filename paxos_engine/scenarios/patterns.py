@@ -12,7 +12,7 @@ import re
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import (
@@ -36,7 +36,7 @@ NODE: Final = re.compile(r"[ALC][1-9]\d?")
 
 LINK: Final = re.compile(r"(?P<senders>[^\s>-]+)->(?P<receivers>[^\s>-]+)")
 
-FieldFilters: TypeAlias = tuple[tuple[str, str], ...]
+type FieldFilters = tuple[tuple[str, str], ...]
 """Fields and the values that they must have, as text."""
 
 NODE_FIELDS: Final = frozenset(
@@ -252,7 +252,7 @@ def _field_value(name: str, text: str) -> str:
 # --- matching fields ------------------------------------------------------------------
 
 
-_RangeMessage: TypeAlias = Prepare | Promise | CatchUpRequest | Accepted | Accepts | Decision
+_RangeMessage = Prepare | Promise | CatchUpRequest | Accepted | Accepts | Decision
 """Messages about instance ranges; an `instance` filter matches if a range contains it."""
 
 

@@ -14,13 +14,9 @@ from concurrent.futures import Executor, Future
 from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
-from typing import Any, Final, ParamSpec, TypeVar
+from typing import Any, Final
 
 import cloudpickle
-
-P = ParamSpec("P")
-
-T = TypeVar("T")
 
 OWN_PACKAGES: Final = ("paxos_engine", "paxos_tui")
 """Every worker has these, although a checkout keeps them outside of site-packages."""
@@ -32,7 +28,7 @@ class UserModuleExecutor(Executor):
     def __init__(self, remote: Executor) -> None:
         self._remote = remote
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Submit a task, with the user's classes and functions that it refers to."""
         return self._remote.submit(_run_pickled, _pickle_task(partial(fn, *args, **kwargs)))
 

@@ -7,7 +7,7 @@ make a used cluster look like a new one.
 import json
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Final, Literal, TypeAlias, cast
+from typing import Any, Final, Literal, cast
 from zlib import crc32
 
 from paxos_engine.roles.new_disks.disks import DiskTable
@@ -25,7 +25,7 @@ RETIRED_NAME: Final = "retired"
 
 MAX_BYTES: Final = 1 << 20
 
-ManifestState: TypeAlias = Literal["creating", "ready", "retired"]
+type ManifestState = Literal["creating", "ready", "retired"]
 """No node sends a message before "ready", so until then the WALs can safely be recreated."""
 
 

@@ -4,7 +4,7 @@ import threading
 from bisect import bisect_left, bisect_right
 from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from msgspec import Struct
 
@@ -19,7 +19,7 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.values import ProposalNumber, Value
 
-Publish: TypeAlias = Callable[..., None]
+type Publish = Callable[..., None]
 
 PROCESS_CRASH: Final = "crash"
 """The crash kind that preserves unsynced writes; every other kind loses them."""

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping
 from itertools import accumulate
 from string import Formatter
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from msgspec.structs import asdict
 
@@ -17,7 +17,7 @@ from paxos_engine.trace.wording import counted, cut_clauses, list_clauses, liste
 
 MAX_REPORTS: Final = 3
 
-BodyLookup: TypeAlias = Callable[[str], msg.Message | None]
+type BodyLookup = Callable[[str], msg.Message | None]
 _FORMATTER: Final = Formatter()
 
 MESSAGE_NAMES: Final[dict[type[msg.Message], str]] = {

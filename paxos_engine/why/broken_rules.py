@@ -6,7 +6,7 @@ has none.
 
 from collections.abc import Iterable, Iterator
 from itertools import chain
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
@@ -18,7 +18,7 @@ from paxos_engine.why.reason import Reason, because
 MAX_STEPS: Final = 3
 """Maximum breaches reported per instance. The earliest are kept, since they cause the others."""
 
-Breach: TypeAlias = list[Reason]
+type Breach = list[Reason]
 """A sentence that states a wrong step, followed by the sentences that explain it."""
 
 

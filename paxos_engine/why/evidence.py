@@ -5,7 +5,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import cached_property
 from operator import attrgetter
-from typing import Final, NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE
@@ -18,9 +18,7 @@ from paxos_engine.why.arrivals import Arrivals
 from paxos_engine.why.journeys import Journeys
 from paxos_engine.why.wording import Wording, departs_from_rules
 
-E = TypeVar("E", bound=ev.Event)
-
-Proposal: TypeAlias = tuple[ev.Entry, ev.Proposed]
+type Proposal = tuple[ev.Entry, ev.Proposed]
 """A `Proposed` event with its entry."""
 
 _NOT_INDEXED: Final = frozenset({ev.Sent, ev.Delivered, ev.Lost, ev.TimerRanOut})
@@ -195,15 +193,17 @@ class Evidence:
         """Return the word for a quorum of `phase`, which names the phase if the sizes differ."""
         return "quorum" if self.quorum[0] == self.quorum[1] else f"phase {phase} quorum"
 
-    def about(self, instance: int, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
+    def about[E: ev.Event](self, instance: int, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
         """Yield (entry, event) for each event of type `kind` in `instance`, in order."""
         yield from _of_kind(self._by_instance.get((instance, kind), ()), kind)
 
-    def of_node(self, node: str, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
+    def of_node[E: ev.Event](self, node: str, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
         """Yield (entry, event) for each event of type `kind` on `node`, in order."""
         yield from _of_kind(self._by_node.get((node, kind), ()), kind)
 
-    def of_command(self, client: str, sequence: int, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
+    def of_command[E: ev.Event](
+        self, client: str, sequence: int, kind: type[E]
+    ) -> Iterator[tuple[ev.Entry, E]]:
         """Yield (entry, event) for each event of type `kind` about a command, in order."""
         yield from _of_kind(self._by_command.get((client, sequence), ()), kind)
 
@@ -393,7 +393,9 @@ def _differ(votes: list[CountedVote]) -> bool:
     return any(vote.value != votes[0].value for vote in votes)
 
 
-def _of_kind(entries: Iterable[ev.Entry], kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
+def _of_kind[E: ev.Event](
+    entries: Iterable[ev.Entry], kind: type[E]
+) -> Iterator[tuple[ev.Entry, E]]:
     for entry in entries:
         if isinstance(entry.event, kind):
             yield entry, entry.event

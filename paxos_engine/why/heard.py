@@ -2,14 +2,14 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Reason, because
 
-Promises: TypeAlias = list[tuple[ev.Entry, ev.Promised]]
+type Promises = list[tuple[ev.Entry, ev.Promised]]
 
 UNHEARD: Final = {
     "lost": "promise lost",

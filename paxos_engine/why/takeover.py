@@ -3,7 +3,6 @@
 from bisect import bisect_left
 from collections.abc import Iterator
 from itertools import islice
-from typing import TypeAlias
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
@@ -33,7 +32,7 @@ MAX_REPORTS = 4
 MAX_DETAILS = 9
 """Sentences about the promises that fit on one screen, below the first three."""
 
-Reports: TypeAlias = dict[int, tuple[AcceptedReport, list[ev.Entry]]]
+type Reports = dict[int, tuple[AcceptedReport, list[ev.Entry]]]
 """Instance -> the highest-numbered reported vote, and the promises that report it."""
 
 

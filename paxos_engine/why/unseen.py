@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 from functools import wraps
-from typing import ParamSpec
 
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.view.cluster import ClusterView
@@ -12,10 +11,8 @@ from paxos_engine.trace.view.resync import UNSEEN
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, Reason, because, worded
 
-P = ParamSpec("P")
 
-
-def qualified(explain: Callable[P, Explanation]) -> Callable[P, Explanation]:
+def qualified[**P](explain: Callable[P, Explanation]) -> Callable[P, Explanation]:
     """Make a function of `evidence` word its explanation for the run, and note missing events."""
 
     @wraps(explain)

@@ -6,7 +6,7 @@ and an invalid field raises `WireError` before any object is built from it.
 
 from collections.abc import Callable
 from functools import lru_cache
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from paxos_engine.roles.values import MAX_INSTANCE, MAX_ROUND, ProposalNumber
 
@@ -21,7 +21,7 @@ class WireError(ValueError):
     """A datagram, or a message in it, is invalid; the error text is one line."""
 
 
-FieldReader: TypeAlias = Callable[[Any], Any]
+type FieldReader = Callable[[Any], Any]
 
 
 def short_repr(raw: Any) -> str:

@@ -5,12 +5,12 @@ checked after reassembly.
 """
 
 import struct
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.wire.codec import MAC_BYTES
 from paxos_engine.wire.fields import WireError
 
-Address: TypeAlias = tuple[str, int]
+type Address = tuple[str, int]
 
 FRAGMENT_MARKER: Final = b"\xff"
 """The first byte of a fragment; an unfragmented datagram starts with the codec version."""

@@ -1,7 +1,7 @@
 """Applies a fault plan to the datagrams of one node, for the pumps of threads and processes."""
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from paxos_engine.roles.events import QUEUE_FULL, QUEUED
 from paxos_engine.wire.delay_queue import DelayQueue
@@ -11,7 +11,7 @@ from paxos_engine.wire.uplink import MIN_REPORTED_WAIT, Uplink
 if TYPE_CHECKING:
     from paxos_engine.faults.plan import FaultPlan
 
-Transmit: TypeAlias = Callable[[str, bytes, range], None]
+type Transmit = Callable[[str, bytes, range], None]
 """Really sends a datagram: its receiver, its bytes, and the numbers of its messages."""
 
 

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Delayed, Duplicated, Event, Lost, Sent
@@ -12,7 +12,7 @@ from paxos_engine.wire.codec import MAX_DATAGRAM, MAX_RECEIVERS, Codec
 if TYPE_CHECKING:
     from paxos_engine.faults.plan import DatagramCopy
 
-PublishEvent: TypeAlias = Callable[[str, Event], None]
+type PublishEvent = Callable[[str, Event], None]
 
 
 class Sender:

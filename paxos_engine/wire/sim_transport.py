@@ -1,14 +1,13 @@
 """The simulator's transport, which passes messages as objects instead of datagrams."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeAlias
 
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Sent
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.wire.sender import PublishEvent
 
-DeliverDatagram: TypeAlias = Callable[[str, str, list[Envelope]], None]
+type DeliverDatagram = Callable[[str, str, list[Envelope]], None]
 """The callback for one simulated datagram: (sender, receiver, envelopes)."""
 
 

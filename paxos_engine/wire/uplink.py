@@ -9,12 +9,11 @@ because processes cannot share one.
 from collections import deque
 from collections.abc import Hashable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     from paxos_engine.faults.bandwidth import Bandwidth
 
-T = TypeVar("T")
 
 PACKET_OVERHEAD: Final = 60
 """The bytes that the network's headers add to a datagram."""
@@ -24,13 +23,13 @@ MIN_REPORTED_WAIT: Final = 0.01
 
 
 @dataclass(slots=True)
-class _Queued(Generic[T]):
+class _Queued[T]:
     datagram: T
     unsent_bytes: float
     since: float
 
 
-class Uplink(Generic[T]):
+class Uplink[T]:
     """Queues datagrams, and says when each has left. It has no clock of its own.
 
     Args:

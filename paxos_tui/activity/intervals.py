@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from itertools import pairwise
 from operator import attrgetter
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 INTERVALS_PER_AGE: Final = 64
 """An interval is at most this fraction of its age wide, once it is merged."""
@@ -23,7 +23,7 @@ MAX_MARKS: Final = 8
 _BUCKETS_PER_DOUBLING: Final = 8
 _SHORTEST_SECONDS: Final = 1e-6
 
-MarkKind: TypeAlias = Literal["failure", "recovery", "takeover", "partition", "network"]
+type MarkKind = Literal["failure", "recovery", "takeover", "partition", "network"]
 
 
 class Mark(NamedTuple):

@@ -3,7 +3,7 @@
 from collections import OrderedDict
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, ClassVar, Final, Literal, TypeAlias
+from typing import Any, ClassVar, Final, Literal
 
 from paxos_engine import ClusterView
 from paxos_engine.faults.rules import CALM
@@ -29,8 +29,8 @@ MAX_PENDING: Final = 100_000
 MAX_SECONDS: Final = 1e9
 """Larger times, which only a foreign recording can have, are clamped."""
 
-OutageEnd: TypeAlias = Literal["answered", "given up", "events missing", "not over"]
-_CommandKey: TypeAlias = tuple[str, str, int]  # node, client and sequence number
+type OutageEnd = Literal["answered", "given up", "events missing", "not over"]
+type _CommandKey = tuple[str, str, int]  # node, client and sequence number
 
 
 @dataclass(slots=True)

@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Callable, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from textual.app import App
 from textual.screen import Screen
@@ -11,8 +11,6 @@ from paxos_tui.console.paint_hold import PaintHold
 from paxos_tui.console.screens.prompt import ConfirmScreen, PromptScreen
 from paxos_tui.console.textual_private.compositor import use_occlusion
 from paxos_tui.picture.parts import Part
-
-T = TypeVar("T")
 
 MESSAGE_SECONDS: Final = 3.0
 """How long a message stays in the status line, where it covers no pane."""
@@ -94,7 +92,9 @@ class Dialogs:
         self.clear_status()
         self._redraw()
 
-    def open(self, screen: Screen[T], callback: Callable[[T | None], None] | None = None) -> None:
+    def open[T](
+        self, screen: Screen[T], callback: Callable[[T | None], None] | None = None
+    ) -> None:
         """Cover the main screen with `screen`, and pass its result to `callback`."""
         use_occlusion(screen, self._paint_hold.is_active)
         self._app.push_screen(screen, callback)

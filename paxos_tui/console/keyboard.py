@@ -8,7 +8,7 @@ until the console has finished with all that came before, and no widget has to c
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from textual import events
 from textual.app import App
@@ -17,7 +17,7 @@ from textual.widgets import Input
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.textual_private.settling import settle
 
-KeyOrPaste: TypeAlias = events.Key | events.Paste
+type KeyOrPaste = events.Key | events.Paste
 
 URGENT_KEYS: Final = ("ctrl+c", "ctrl+q", "ctrl+z")
 """Quit and suspend, which do not wait for a dialog that holds the other keys."""

@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from hashlib import sha256
 from itertools import count
 from pathlib import Path
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 from urllib.parse import unquote
 
 import msgspec
@@ -26,11 +26,11 @@ from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.tomlfile import read_text_file
 
-Status: TypeAlias = Literal["new", "watched", "solved"]
+type Status = Literal["new", "watched", "solved"]
 """A lesson is "watched" if the program played its solution."""
 
-_Results: TypeAlias = dict[str, dict[str, Status]]
-_Fingerprints: TypeAlias = dict[str, dict[str, str]]
+type _Results = dict[str, dict[str, Status]]
+type _Fingerprints = dict[str, dict[str, str]]
 
 FILE_NAME: Final = "progress.json"
 FINGERPRINTS_NAME: Final = "fingerprints.json"

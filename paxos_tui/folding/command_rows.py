@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from paxos_engine.ladder.rounds import requested_keys
 from paxos_engine.ladder.rows import NOW, Row
@@ -12,10 +12,10 @@ from paxos_tui.folding.importance import PHASE_ONE, shows_choice
 from paxos_tui.folding.notable_commands import CommandKey
 from paxos_tui.folding.outline import Outline
 
-_Rows: TypeAlias = Mapping[int, Row]
+type _Rows = Mapping[int, Row]
 """Rows by their position in an outline, in order."""
 
-_Receipt: TypeAlias = tuple[str, ProposalNumber | None, Spans]
+type _Receipt = tuple[str, ProposalNumber | None, Spans]
 """An acceptor, and the number and the instance of a proposal."""
 
 

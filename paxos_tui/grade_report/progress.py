@@ -3,7 +3,6 @@
 import contextlib
 import sys
 from collections.abc import Callable, Iterator
-from typing import TypeAlias
 
 from rich.console import Console
 
@@ -12,7 +11,7 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import Stage, grade, stages_of
 from paxos_tui.grade_report.report import GradeReport
 
-OnProgress: TypeAlias = Callable[[float, str], None]
+type OnProgress = Callable[[float, str], None]
 """Called with the share of the work that is done, from 0 to 1, and with what is being searched."""
 
 

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.system_files import is_system_file
 
@@ -49,7 +49,7 @@ _ZIP_ERRORS: Final = (
     OverflowError,
 )
 
-Entry: TypeAlias = "File | Folder"
+type Entry = "File | Folder"
 
 
 class _Member(NamedTuple):

@@ -4,13 +4,13 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_tui.marking.files import has_stray_bytes
 from paxos_tui.marking.locks import read_locks
 from paxos_tui.marking.names import typed_name
 
-_Rows: TypeAlias = Sequence[Sequence[str]]
+type _Rows = Sequence[Sequence[str]]
 
 _NUMBER: Final = re.compile(r"\d{1,9}([.,](\d{1,2}|\d{4,5}))?")
 """Not three decimals, since 1,000 may be a thousand."""

@@ -3,11 +3,11 @@
 from bisect import bisect_right
 from collections.abc import Iterable, Mapping, Sequence
 from types import MappingProxyType
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.ladder.rows import Row
 
-Notes: TypeAlias = Mapping[int, Sequence[str]]
+type Notes = Mapping[int, Sequence[str]]
 """The `seq` of a row -> the narration that follows it. `OPENING` comes before all rows."""
 
 OPENING: Final = -1

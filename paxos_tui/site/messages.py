@@ -1,13 +1,12 @@
 """What the page and its worker tell each other: JSON arrays of a kind and its content."""
 
 from collections.abc import Callable
-from typing import TypeAlias
 
 import msgspec
 
 from paxos_tui.course.progress import Status
 
-Send: TypeAlias = Callable[[str, object], None]
+type Send = Callable[[str, object], None]
 """Passes a message to the page."""
 
 

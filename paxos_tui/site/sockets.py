@@ -3,9 +3,9 @@
 from collections import deque
 from collections.abc import Callable
 from selectors import SelectorKey
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
-Address: TypeAlias = tuple[str, int]
+type Address = tuple[str, int]
 
 HOST: Final = "127.0.0.1"
 BUFFER_BYTES: Final = 1 << 20

@@ -4,7 +4,7 @@ import re
 from bisect import bisect_right
 from collections.abc import Sequence
 from operator import attrgetter
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from paxos_engine.roles.events import AcceptedValue, Entry, Proposed
 from paxos_engine.scenarios import Performance
@@ -12,8 +12,6 @@ from paxos_tui.timeline.player import NarrationLine
 
 _NAMED: Final = re.compile(r"(?:\binstances? |#)([1-9]\d{0,8})\b", re.IGNORECASE)
 _VOTING: Final = (Proposed, AcceptedValue)
-
-T = TypeVar("T")
 
 
 class LineInstances(NamedTuple):
@@ -58,7 +56,7 @@ def _moved_on(performance: Performance, instance: int, after: int, until: int) -
     return max([instance, *(_instance_of(entry) for entry in events if entry.seq in awaited)])
 
 
-def _between(items: Sequence[T], after: int, until: int) -> Sequence[T]:
+def _between[T](items: Sequence[T], after: int, until: int) -> Sequence[T]:
     seq_of = attrgetter("seq")
     return items[bisect_right(items, after, key=seq_of) : bisect_right(items, until, key=seq_of)]
 

@@ -1,13 +1,13 @@
 """What the server and a visitor's console tell each other, besides keys and screens."""
 
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 import msgspec
 
 from paxos_tui.course.pages import Paragraph
 from paxos_tui.course.progress import Status
 
-View: TypeAlias = Literal["course", "lab", "single"]
+type View = Literal["course", "lab", "single"]
 """Where a console starts: in a lesson, in the lab, or in the lab's textbook case."""
 
 
@@ -132,5 +132,5 @@ class Exiting(msgspec.Struct, tag="exit"):
     """Textual's own notice that the screen has closed."""
 
 
-ProgressEvent: TypeAlias = Opened | Finished | Answered
-ConsoleEvent: TypeAlias = ProgressEvent | Download | Reading | ButtonBar | Exiting
+type ProgressEvent = Opened | Finished | Answered
+type ConsoleEvent = ProgressEvent | Download | Reading | ButtonBar | Exiting

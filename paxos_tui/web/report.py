@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from datetime import datetime
-from typing import Any, TypeAlias
+from typing import Any
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
@@ -12,7 +12,7 @@ from paxos_tui.spreadsheet import Cell
 from paxos_tui.text import counted
 from paxos_tui.web.roster import Result, Visitor
 
-Report: TypeAlias = dict[str, Any]
+type Report = dict[str, Any]
 
 
 def make_report(course: Course, visitors: Sequence[Visitor]) -> Report:

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from paxos_engine.distributed.control import Action, Control, GetStatus, NodeStatus
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
@@ -17,12 +17,10 @@ from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec
 from paxos_engine.distributed.status import cluster_status
 from paxos_engine.distributed.supervisor.supervisor import Supervisor
 
-T = TypeVar("T")
-
 TIMEOUT = 30.0
 
 
-def wait_for(condition: Callable[[], T]) -> T:
+def wait_for[T](condition: Callable[[], T]) -> T:
     """Return the first true value of `condition`."""
     deadline = time.monotonic() + TIMEOUT
     while not (found := condition()):

@@ -9,7 +9,7 @@ Each run uses only some kinds of fault, as in swarm testing.
 import copy
 import random
 from collections.abc import Iterable, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos_engine.grader.budget import MOVE_COST, Budget
 from paxos_engine.grader.counterexample import (
@@ -22,8 +22,6 @@ from paxos_engine.grader.counterexample import (
 from paxos_engine.grader.messages import CRASH, TIMEOUT, Message
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import VALUES
-
-T = TypeVar("T")
 
 FAULT_RATES: Final = {
     "acceptor crash": 0.3,
@@ -385,7 +383,7 @@ class _Adversary:
         names = self._shuffled(run.acceptors)
         return names if self._rng.random() < 0.1 else sorted(names, key=knowledge)
 
-    def _shuffled(self, items: Sequence[T]) -> list[T]:
+    def _shuffled[T](self, items: Sequence[T]) -> list[T]:
         return self._rng.sample(items, len(items))
 
 

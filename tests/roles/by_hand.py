@@ -1,6 +1,6 @@
 """Single roles whose messages a test writes and reads by hand."""
 
-from typing import Any, TypeVar
+from typing import Any
 
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.effects import DisksRecord, Effects, Record
@@ -14,8 +14,6 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.new_disks.disks import DiskTable
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.storage.record_codec import pack, unpack
-
-M = TypeVar("M")
 
 CONFIG = ProtocolConfig(leaders=2, acceptors=3)
 ONE, TWO, THREE = (ProposalNumber(round_, 1) for round_ in (1, 2, 3))
@@ -40,7 +38,7 @@ def give(role: Any, sender: str, message: Message) -> Effects:
     return effects
 
 
-def sent(effects: Effects, kind: type[M]) -> dict[str, M]:
+def sent[M](effects: Effects, kind: type[M]) -> dict[str, M]:
     return {out.to: out.message for out in effects.messages if isinstance(out.message, kind)}
 
 

@@ -4,7 +4,7 @@ import gc
 from collections import deque
 from collections.abc import Callable, Mapping
 from types import BuiltinFunctionType, FunctionType, ModuleType
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import pytest
 
@@ -19,7 +19,7 @@ from paxos_engine.simulation.world import World
 from paxos_engine.trace.view import matrix
 from paxos_engine.trace.view.cluster import ClusterView
 
-Reader: TypeAlias = Callable[[Entry], object]
+type Reader = Callable[[Entry], object]
 """A bound method that receives every trace entry; its object is measured."""
 
 CODE_TYPES: Final = (type, ModuleType, FunctionType, BuiltinFunctionType)

@@ -6,7 +6,6 @@ from collections.abc import Callable
 from concurrent.futures import BrokenExecutor, CancelledError, Executor, Future
 from dataclasses import replace
 from functools import partial
-from typing import ParamSpec, TypeVar
 
 import pytest
 
@@ -28,9 +27,6 @@ from paxos_engine.simulation.executors import local_players, player_here
 from paxos_engine.simulation.swarm import generate_plan
 from tests.simulation.broken_roles import Deaf, Falls, Stillborn
 
-P = ParamSpec("P")
-T = TypeVar("T")
-
 SEEDS = range(4, 8)
 """Passing seeds and one that fails."""
 
@@ -46,7 +42,7 @@ class ManualExecutor(Executor):
         self.given: list[Callable[[], None]] = []
         self.most = 0
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         future: Future[T] = Future()
         self.given.append(lambda: future.set_result(fn(*args, **kwargs)))
         self.most = max(self.most, len(self.given))
@@ -153,7 +149,7 @@ class FailingExecutor(ManualExecutor):
         super().__init__()
         self._error = error
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         future: Future[T] = Future()
         if self.given:
             future.set_exception(self._error)

@@ -7,11 +7,10 @@ import shutil
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TypeAlias
 
 from paxos_engine.storage.device import Device, SystemDevice
 
-ProcessRun: TypeAlias = Callable[[Path, Device], None]
+type ProcessRun = Callable[[Path, Device], None]
 """The work of one process on a directory, until it finishes or is killed."""
 
 

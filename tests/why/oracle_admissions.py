@@ -1,7 +1,6 @@
 """Oracle checks for sentences about a new disk."""
 
 import math
-from typing import TypeVar
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Admit, Prepare, Rejoin, TakeSnapshot
@@ -9,8 +8,6 @@ from tests.why.oracle_instances import SentenceFields, confirms
 from tests.why.oracle_nodes import last_of, leads_since
 from tests.why.oracle_waits import answering, are_connected, taking_part, up
 from tests.why.trace_prefix import TracePrefix
-
-M = TypeVar("M")
 
 
 @confirms("joining")
@@ -231,7 +228,7 @@ def primaries(moment: TracePrefix) -> list[str]:
     return [name for name in up(moment, moment.header.leaders) if leads_since(moment, name)]
 
 
-def sent(moment: TracePrefix, kind: type[M]) -> list[tuple[str, str, M]]:
+def sent[M](moment: TracePrefix, kind: type[M]) -> list[tuple[str, str, M]]:
     """Return (sender, receiver, message) of the messages of one kind."""
     return [(e.node, it.to, it.body) for e, it in moment.all(ev.Sent) if isinstance(it.body, kind)]
 

@@ -3,7 +3,6 @@
 import re
 from collections import Counter
 from collections.abc import Iterable
-from typing import TypeVar
 
 import pytest
 
@@ -17,8 +16,6 @@ from paxos_engine.roles.values import ProposalNumber, commands_of
 from tests.why.oracle_instances import SentenceFields, confirms
 from tests.why.oracle_nodes import is_unbroken, leads_since
 from tests.why.trace_prefix import Choice, TracePrefix, result_for_program
-
-E = TypeVar("E", ev.Submitted, ev.Retried, ev.Answered)
 
 # --- a command -------------------------------------------------------------------------------
 
@@ -445,7 +442,7 @@ def plans_of(moment: TracePrefix, given: SentenceFields) -> list[dict]:
     return [e.plan for _, e in moment.all(ev.FaultsChanged) if e.reason == given["reason"]]
 
 
-def command_events(
+def command_events[E: (ev.Submitted, ev.Retried, ev.Answered)](
     moment: TracePrefix, given: SentenceFields, kind: type[E]
 ) -> list[tuple[ev.Entry, E]]:
     """Return a command's events of type `kind`."""

@@ -4,15 +4,15 @@ A check sees only the sentence's `given` fields, and no other state of the expla
 """
 
 from collections.abc import Callable, Mapping
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import NoOp, ProposalNumber, commands_of
 from tests.why.trace_prefix import TracePrefix
 
-SentenceFields: TypeAlias = Mapping[str, Any]
-SentenceCheck: TypeAlias = Callable[[TracePrefix, SentenceFields], bool]
+type SentenceFields = Mapping[str, Any]
+type SentenceCheck = Callable[[TracePrefix, SentenceFields], bool]
 
 SENTENCE_CHECKS: Final[dict[str, SentenceCheck]] = {}
 """The check for each sentence kind."""

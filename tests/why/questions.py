@@ -2,7 +2,6 @@
 
 import random
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import TypeAlias
 
 from paxos_engine import Entry
 from paxos_engine.trace.view.cluster import ClusterView
@@ -16,7 +15,7 @@ from paxos_engine.why.reason import Explanation
 from tests.why.oracle import unconfirmed
 from tests.why.trace_prefix import TracePrefix
 
-Questions: TypeAlias = Callable[[Evidence, Sequence[Entry]], Iterable[Explanation]]
+type Questions = Callable[[Evidence, Sequence[Entry]], Iterable[Explanation]]
 """Produces the explanations to check at a moment, from the available entries."""
 
 

@@ -7,13 +7,11 @@ import re
 from collections import defaultdict
 from collections.abc import Sequence
 from functools import cache
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import Command, ProposalNumber, Value
-
-E = TypeVar("E", bound=ev.Event)
 
 DOWN = (ev.Failed, ev.Paused, ev.Crashed)
 UP = (ev.Recovered, ev.Resumed, ev.Restarted)
@@ -81,11 +79,11 @@ class TracePrefix:
         changed = self.all(ev.FaultsChanged)
         return changed[-1][1].plan if changed else self.header.faults
 
-    def all(self, kind: type[E]) -> list[tuple[ev.Entry, E]]:
+    def all[E: ev.Event](self, kind: type[E]) -> list[tuple[ev.Entry, E]]:
         """Return all events of type `kind`."""
         return [(entry, e) for entry in self._by_kind[kind] if isinstance(e := entry.event, kind)]
 
-    def about(self, kind: type[E], instance: int) -> list[tuple[ev.Entry, E]]:
+    def about[E: ev.Event](self, kind: type[E], instance: int) -> list[tuple[ev.Entry, E]]:
         """Return all events of type `kind` for `instance`."""
         return [found for found in self.all(kind) if getattr(found[1], "instance", 0) == instance]
 

@@ -3,13 +3,10 @@
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import takewhile
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Message
-
-E = TypeVar("E", bound=ev.Event)
-M = TypeVar("M", bound=Message)
 
 LOOKAHEAD: Final = 100_000
 """How many entries after a violation are searched."""
@@ -38,13 +35,13 @@ class Suspect:
         end = self.entry.seq + LOOKAHEAD
         return takewhile(lambda entry: entry.seq <= end, self.reread())
 
-    def events(self, kind: type[E], node: str = "") -> Iterator[tuple[ev.Entry, E]]:
+    def events[E: ev.Event](self, kind: type[E], node: str = "") -> Iterator[tuple[ev.Entry, E]]:
         """Yield (entry, event) for each event of a kind, at `node` or anywhere."""
         for entry in self.entries():
             if type(entry.event) is kind and node in ("", entry.node):
                 yield entry, entry.event
 
-    def messages(self, kind: type[M]) -> Iterator[tuple[ev.Entry, ev.Sent, M]]:
+    def messages[M: Message](self, kind: type[M]) -> Iterator[tuple[ev.Entry, ev.Sent, M]]:
         """Yield (entry, event, message) for each message of a kind that is sent."""
         for entry, sent in self.events(ev.Sent):
             if isinstance(sent.body, kind):

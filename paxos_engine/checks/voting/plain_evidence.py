@@ -6,7 +6,7 @@ The rules keep only hashes and positions, so the log is read again for this.
 import json
 from collections.abc import Iterable, Sequence
 from itertools import takewhile
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.checks.judgement import Proof
 from paxos_engine.checks.voting.records import Ballot, Finding
@@ -20,7 +20,7 @@ from paxos_engine.trace.recording.plain.lines import (
 )
 from paxos_engine.trace.recording.plain.log import PlainLog
 
-_Cell: TypeAlias = dict[str, PlainLine]
+type _Cell = dict[str, PlainLine]
 """One node's lines in a row of the table, by their values."""
 
 SINGLE_DECREE: Final = 0

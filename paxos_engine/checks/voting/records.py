@@ -1,6 +1,6 @@
 """What the voting rules take in, and what they find."""
 
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 
@@ -9,7 +9,7 @@ from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.history import LEARNED_IS_CHOSEN, LearnerCheck
 from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW, PromiseCheck
 
-Ballot: TypeAlias = tuple[int | float | str, ...]
+type Ballot = tuple[int | float | str, ...]
 """A proposal number. If it has several parts, the last is the rank and the others are the round."""
 
 NO_BALLOT: Final[Ballot] = ()

@@ -6,12 +6,11 @@ changes only the times that are shown, and the choice among events that are read
 
 import math
 from collections.abc import Mapping, Sequence
-from typing import TypeAlias
 
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent
 from paxos_engine.roles import events as ev
 
-_Delays: TypeAlias = dict[tuple[str, str], float]
+type _Delays = dict[tuple[str, str], float]
 """The shortest apparent delay from one file to another, which includes the offset."""
 
 

@@ -15,7 +15,7 @@ import zlib
 from collections import deque
 from collections.abc import Sequence
 from pathlib import Path
-from typing import BinaryIO, Final, TypeAlias
+from typing import BinaryIO, Final
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -43,7 +43,7 @@ MAX_TRACED_SNAPSHOT_BYTES: Final = 1 << 20
 _HEADER: Final = struct.Struct("<IIQI")  # payload bytes, CRC-32, events before, events in it
 _FILE_NAME: Final = re.compile(r"([0-9]{8,})-([0-9]{8,})\.events")
 
-_Segment: TypeAlias = tuple[int, int]  # incarnation and number
+type _Segment = tuple[int, int]  # incarnation and number
 
 _log = logging.getLogger(__name__)
 

@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import chain, islice
-from typing import Final, TypeAlias
+from typing import Final
 
 from msgspec import structs
 
@@ -38,7 +38,7 @@ NO_MESSAGES: Final = (
     " the votes and each node's own lines were checked"
 )
 
-_Lines: TypeAlias = Iterator[tuple[SourceLine, TimedEvent]]
+type _Lines = Iterator[tuple[SourceLine, TimedEvent]]
 """The events of a process, each with its file and line."""
 
 

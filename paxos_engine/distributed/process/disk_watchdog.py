@@ -3,12 +3,9 @@
 import threading
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final, ParamSpec, TypeVar
+from typing import Final
 
 from paxos_engine.distributed.disk_worker import HANG_SECONDS
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 CHECKS: Final = 4
 """How many checks a call must outlast. A clock would count a pause of the machine too."""
@@ -28,7 +25,7 @@ class DiskWatchdog:
         self._closed = threading.Event()
         threading.Thread(target=self._watch, name="paxos-disk-watchdog", daemon=True).start()
 
-    def call(
+    def call[**P, T](
         self, directory: Path, function: Callable[P, T], *args: P.args, **kwargs: P.kwargs
     ) -> T:
         """Return the result of a function that writes to `directory`."""

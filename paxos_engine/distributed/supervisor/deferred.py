@@ -5,15 +5,13 @@ import logging
 import socket
 import threading
 from collections.abc import Generator
-from typing import NamedTuple, TypeAlias, TypeVar
+from typing import NamedTuple
 
 from paxos_engine.distributed.log_format import printable
 from paxos_engine.distributed.rpc import Caller, RpcError, RpcServer
 from paxos_engine.roles.history.machine import error_text
 
-T = TypeVar("T")
-
-Deferred: TypeAlias = Generator[None, None, T]
+type Deferred[T] = Generator[None, None, T]
 """Yields while it waits. Then it returns the reply, or None for no reply, or raises RpcError."""
 
 _log = logging.getLogger(__name__)

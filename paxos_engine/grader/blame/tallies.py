@@ -6,13 +6,13 @@ their entry in a dict. So a name in a collection means nothing until an answer s
 
 import re
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.grader.blame.evidence import Evidence
 from paxos_engine.grader.blame.execution_trace import ExecutionTrace, Point
 from paxos_engine.grader.steps import acceptor_names
 
-Reading: TypeAlias = Callable[[str, str], bool]
+type Reading = Callable[[str, str], bool]
 """Whether the text of a collection has an acceptor down as having answered."""
 
 _SCALAR: Final = r"None|True|False|-?\d+|'\w*'|<[^<>]*>"

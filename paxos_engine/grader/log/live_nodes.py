@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache, partial
 from types import FrameType, ModuleType
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from paxos_engine.grader.caches import Caches, Entry
 from paxos_engine.grader.interface import LeaderNode, LogAcceptorNode, Misuse, checked_message
@@ -39,7 +39,7 @@ from paxos_engine.grader.steps import (
 CALLS_PER_OBJECT_SAVE: Final = 2
 """A save with objects of the user's classes in it takes as long as this many further calls."""
 
-Disk: TypeAlias = Callable[[], object]
+type Disk = Callable[[], object]
 """Returns a new copy of what a node has saved."""
 
 

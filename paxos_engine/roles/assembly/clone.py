@@ -15,7 +15,7 @@ from copy import copy
 from enum import Enum
 from itertools import islice
 from types import BuiltinFunctionType, FunctionType, MethodType, NoneType
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from msgspec import Struct
 
@@ -23,8 +23,6 @@ from paxos_engine.roles.assembly.attributes import MISSING, attributes_of
 from paxos_engine.roles.history.log import Chosen
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
-
-T = TypeVar("T")
 
 SAMPLE_SIZE: Final = 16
 
@@ -38,7 +36,7 @@ _mutable_types: Final[set[type[Any]]] = set()
 _object_types: Final[set[type[Any]]] = set()
 
 
-def clone(obj: T, shared: Iterable[object] = ()) -> T:
+def clone[T](obj: T, shared: Iterable[object] = ()) -> T:
     """Return a deep copy of a role, or of any component of a role.
 
     Args:
@@ -50,7 +48,7 @@ def clone(obj: T, shared: Iterable[object] = ()) -> T:
     return copied
 
 
-def clone_replacing(obj: T, replacements: Mapping[Any, Any], fresh: Iterable[object] = ()) -> T:
+def clone_replacing[T](obj: T, replacements: Mapping[Any, Any], fresh: Iterable[object] = ()) -> T:
     """Return a deep copy in which the classes and quorums in `replacements` are exchanged.
 
     An object of a replaced class gets the new class, and so does an attribute that holds the class.

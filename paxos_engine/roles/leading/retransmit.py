@@ -2,13 +2,13 @@
 
 import random
 from collections.abc import Iterable, Sequence
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.roles.network.resend import EAGER_BYTES, LossDetector
 from paxos_engine.roles.network.rtt import NEARLY_DUE_FRACTION, RttEstimator, jittered
 
-Intervals: TypeAlias = Sequence[tuple[int, int]]
+type Intervals = Sequence[tuple[int, int]]
 
 MIN_TIMEOUT_FRACTION: Final = 1 / 3
 """The minimum timeout, as a fraction of the initial one; it allows for thread scheduling."""

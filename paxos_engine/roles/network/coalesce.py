@@ -7,7 +7,7 @@ of a command is that of its messages. Each is still handled, voted on and answer
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, starmap
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.messages import (
@@ -31,7 +31,7 @@ from paxos_engine.roles.values import (
     value_size,
 )
 
-VoteRange: TypeAlias = tuple[ProposalNumber, int, int]
+type VoteRange = tuple[ProposalNumber, int, int]
 """A proposal number, and the first and last instance of a run of votes for it."""
 
 MIN_COALESCED: Final = 8

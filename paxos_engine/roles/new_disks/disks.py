@@ -5,9 +5,9 @@ disk is replaced. (The crash vector of Michael, Ports, Sharma and Szekeres, "Rec
 Objects Without Stable Storage", 2017.)
 """
 
-from typing import Final, TypeAlias
+from typing import Final
 
-DiskTable: TypeAlias = tuple[tuple[str, int], ...]
+DiskTable = tuple[tuple[str, int], ...]
 """(node, disk number) pairs, sorted by node."""
 
 FIRST_DISK: Final = 1

@@ -28,7 +28,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cache
 from itertools import product
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.assembly.variant import Variant
@@ -108,10 +108,10 @@ class NodeState(NamedTuple):
     sent: int
 
 
-State: TypeAlias = tuple[int, ...]
+type State = tuple[int, ...]
 """A cluster state: one id for all leaders together, then one id per acceptor."""
 
-Outcomes: TypeAlias = dict[NodeState, tuple[SearchInput, ...]]
+type Outcomes = dict[NodeState, tuple[SearchInput, ...]]
 """Maps each possible result of a turn to the inputs that produce it."""
 
 

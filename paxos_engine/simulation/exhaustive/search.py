@@ -8,7 +8,7 @@ reductions.
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Final, TypeAlias
+from typing import Final
 
 from paxos_engine.simulation.exhaustive.counterexample import Counterexample, build_counterexample
 from paxos_engine.simulation.exhaustive.moves import Bounds, Moves, State
@@ -24,7 +24,7 @@ PROGRESS_EVERY: Final = 256
 
 _INTERRUPTED: Final = "it was interrupted"
 
-ProgressCallback: TypeAlias = Callable[[int, int], None]
+type ProgressCallback = Callable[[int, int], None]
 """Called with the number of states found so far and the current depth in turns."""
 
 

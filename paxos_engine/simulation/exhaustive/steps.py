@@ -7,7 +7,7 @@ therefore computed once, and the search works on integers: state ids, and messag
 from collections.abc import Hashable, Iterator
 from dataclasses import replace
 from enum import Enum
-from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple
 
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.assembly.clone import clone
@@ -31,9 +31,6 @@ LEADERS: Final = "leaders"
 
 VALUES: Final = "XYZUVWRST"
 """The value that each leader is asked for, by rank."""
-
-
-T = TypeVar("T")
 
 
 class SearchRefused(ValueError):
@@ -61,7 +58,7 @@ class LocalEvent(Enum):
     CRASH = "a node crashes, and comes back with what its disk holds"
 
 
-SearchInput: TypeAlias = Deliver | LocalEvent
+type SearchInput = Deliver | LocalEvent
 
 
 def command_of(leader: str) -> Command:
@@ -83,7 +80,7 @@ def instance_about(message: Message) -> int | None:
             return None
 
 
-class Interner(Generic[T]):
+class Interner[T]:
     """Assigns consecutive integer ids to objects; equal objects share an id."""
 
     def __init__(self) -> None:

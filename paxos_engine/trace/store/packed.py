@@ -9,11 +9,9 @@ import pickle
 import zlib
 from collections.abc import Callable
 from types import FunctionType
-from typing import Any, Final, Generic, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 from paxos_engine.trace.store.spill import SpilledBytes
-
-T = TypeVar("T")
 
 COMPRESSION_LEVEL: Final = 1
 
@@ -29,7 +27,7 @@ class _Pickle(NamedTuple):
     shared: list[object]
 
 
-class Packable(Generic[T]):
+class Packable[T]:
     """A value that one thread may pack while others load it.
 
     Args:

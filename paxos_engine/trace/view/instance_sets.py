@@ -3,9 +3,7 @@
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 from operator import attrgetter
-from typing import Final, Generic, NamedTuple, TypeVar
-
-T = TypeVar("T")
+from typing import Final, NamedTuple
 
 PAGE_SIZE: Final = 4_096
 """Instances in one page of a bitmap."""
@@ -125,7 +123,7 @@ def _mask(start: int, first: int, last: int) -> int:
     return (1 << high) - (1 << low)
 
 
-class Span(NamedTuple, Generic[T]):
+class Span[T](NamedTuple):
     """Consecutive instances with the same label."""
 
     first: int
@@ -138,7 +136,7 @@ class Span(NamedTuple, Generic[T]):
         return self.last - self.first + 1
 
 
-class SpanMap(Generic[T]):
+class SpanMap[T]:
     """A map from instance to label, which joins neighbours with equal labels."""
 
     def __init__(self) -> None:

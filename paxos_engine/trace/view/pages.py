@@ -7,17 +7,15 @@ checkpoint for seeking. Few instances change between copies.
 from collections.abc import Callable, Iterator, Mapping
 from itertools import chain, count, groupby
 from operator import add
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from paxos_engine.trace.view.instance_sets import Span
-
-T = TypeVar("T")
 
 PAGE_BITS: Final = 9
 """Base 2 logarithm of the number of instances per page."""
 
 
-class PagedMap(Mapping[int, T]):
+class PagedMap[T](Mapping[int, T]):
     """A map from instance to value, whose copies share all unmodified pages."""
 
     __slots__ = ("_pages", "_spans", "_unshared")

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from typing import Final, TypeVar
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -11,8 +11,6 @@ from paxos_engine.roles.history.machine import OK
 from paxos_engine.roles.history.store_commands import ORDERED, shown_result
 from paxos_engine.roles.messages import Message, Replies, Reply
 from paxos_engine.trace.view.instance_sets import InstanceBitmap
-
-T = TypeVar("T", bound=ev.Event | Message)
 
 _WITH_RESULTS: Final[set[type]] = {Reply, Replies, ev.Answered, ev.Applied, ev.Sent}
 
@@ -41,7 +39,7 @@ class ShownResults:
         if self._has_store and command and shown_result(command.value, OK.result) == ORDERED:
             self._ordered[command.client].add(command.sequence)
 
-    def reword(self, item: T) -> T:
+    def reword[T: ev.Event | Message](self, item: T) -> T:
         """Return an event or a message with the results that the program gets."""
         if type(item) not in _WITH_RESULTS or not self._has_store:
             return item

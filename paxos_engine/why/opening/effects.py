@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from paxos_engine.ladder.rounds import instances_of, requested_keys
 from paxos_engine.roles import events as ev
@@ -13,7 +13,7 @@ from paxos_engine.why.journeys import Journey
 from paxos_engine.why.opening.phrases import instances_text, names_text, values_text
 from paxos_engine.why.reason import Reason, because
 
-Arrival: TypeAlias = tuple[Journey, ev.Entry]
+type Arrival = tuple[Journey, ev.Entry]
 """A message, and one of its deliveries."""
 
 _ON_VALUES: Final = {

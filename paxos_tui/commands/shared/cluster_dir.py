@@ -4,18 +4,19 @@ import contextlib
 import math
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import click
 
 from paxos_engine import ConfigError, StorageError
-from paxos_tui.commands.shared.files import F, UserPath
+from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.options import option_with_default
 
 directory_argument = click.argument("directory", metavar="DIR", type=UserPath(path_type=Path))
 json_option = click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 
 
-def timeout_option(default: float, description: str) -> Callable[[F], F]:
+def timeout_option[F: Callable[..., Any]](default: float, description: str) -> Callable[[F], F]:
     """Return the `--timeout` option."""
     return option_with_default(
         "--timeout",
@@ -27,7 +28,7 @@ def timeout_option(default: float, description: str) -> Callable[[F], F]:
     )
 
 
-def listen_option(description: str) -> Callable[[F], F]:
+def listen_option[F: Callable[..., Any]](description: str) -> Callable[[F], F]:
     """Return the `--listen` option, whose value is empty if it is not given."""
     return click.option("--listen", metavar="ADDRESS", callback=_listen_host, help=description)
 

@@ -9,7 +9,7 @@ import click
 
 from paxos_engine import PROFILES, TraceLevel
 from paxos_engine.roles.assembly.rule_set import is_variant_name
-from paxos_tui.commands.shared.files import F, UserPath, record_option
+from paxos_tui.commands.shared.files import UserPath, record_option
 from paxos_tui.commands.shared.repeats import merge_lists
 
 option_with_default: Final = partial(click.option, show_default=True)
@@ -57,7 +57,7 @@ def disk_options() -> list[Callable[[Any], Any]]:
     ]
 
 
-def speed_options() -> list[Callable[[F], F]]:
+def speed_options[F: Callable[..., Any]]() -> list[Callable[[F], F]]:
     """Return the options that affect only performance."""
     return [
         option_with_default(
@@ -86,7 +86,7 @@ def speed_options() -> list[Callable[[F], F]]:
     ]
 
 
-def quorum_options() -> list[Callable[[F], F]]:
+def quorum_options[F: Callable[..., Any]]() -> list[Callable[[F], F]]:
     """Return the options for the quorum sizes; their value is 0 for a majority."""
     purposes = {
         "--phase1": "promise before a leader takes over",
@@ -146,7 +146,7 @@ _mode_option: Final = option_with_default(
 )
 
 
-def cluster_options(command: F) -> F:
+def cluster_options[F: Callable[..., Any]](command: F) -> F:
     """Add the cluster options that the console and `run` share."""
     options = [
         option_with_default("--leaders", default=2, help="How many leaders."),
@@ -189,7 +189,7 @@ def cluster_options(command: F) -> F:
     return _add_options(options, command)
 
 
-def campaign_options(command: F) -> F:
+def campaign_options[F: Callable[..., Any]](command: F) -> F:
     """Add the options of a campaign of simulated runs."""
     options = [
         option_with_default(
@@ -256,7 +256,7 @@ SHARED_OPTIONS: Final = ("rule", "record", "as_json")
 """The `explore` options for the exhaustive search only, and those for both kinds of search."""
 
 
-def exhaustive_options(command: F) -> F:
+def exhaustive_options[F: Callable[..., Any]](command: F) -> F:
     """Add the options of an exhaustive search."""
     options = [
         click.option("--exhaustive", is_flag=True, help="Visit every state of a small cluster."),
@@ -293,7 +293,7 @@ def pop_console_options(options: dict[str, Any]) -> dict[str, Any]:
     return {name: options.pop(name) for name in ("theme", "no_mouse", "plain")}
 
 
-def console_options(command: F) -> F:
+def console_options[F: Callable[..., Any]](command: F) -> F:
     """Add the options of everything that opens a console."""
     theme = click.option(
         "--theme",
@@ -310,7 +310,7 @@ def console_options(command: F) -> F:
     return theme(no_mouse(plain(command)))
 
 
-def _add_options(options: Sequence[Callable[[F], F]], command: F) -> F:
+def _add_options[F: Callable[..., Any]](options: Sequence[Callable[[F], F]], command: F) -> F:
     """Add `options` to `command`, so that its help lists them in the given order."""
     for option in reversed(options):
         command = option(command)

@@ -1,9 +1,9 @@
 """Workloads for `paxos-tui run`: functions from a command's number to its value."""
 
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
-Workload: TypeAlias = Callable[[int], str]
+type Workload = Callable[[int], str]
 """Returns the value of the command with this number, from 1 on."""
 
 KEYS: Final = 1_000

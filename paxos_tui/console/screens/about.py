@@ -1,7 +1,7 @@
 """The about screen: a run's configuration, or a scenario's question, rules and outcome."""
 
 from collections.abc import Iterator
-from typing import ClassVar, TypeAlias
+from typing import ClassVar
 
 from rich.text import Text
 from textual.app import ComposeResult
@@ -16,7 +16,7 @@ from paxos_tui.text import counted
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.timeline import Timeline
 
-Paragraph: TypeAlias = tuple[str, list[tuple[str, str]]]
+type Paragraph = tuple[str, list[tuple[str, str]]]
 """A heading and its (text, style name) lines."""
 
 

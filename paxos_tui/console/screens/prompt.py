@@ -1,7 +1,7 @@
 """Modal dialogs: a one-line prompt with history, and a confirmation."""
 
 from collections.abc import Callable
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from textual import events
 from textual.app import ComposeResult
@@ -14,8 +14,6 @@ from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.textual_private.widgets import EscapesControlCharacters
 from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import Field, QuotedText
-
-Answer = TypeVar("Answer")
 
 REFRESH_SECONDS = 0.2
 """Interval at which a confirmation dialog recomputes its text."""
@@ -34,7 +32,7 @@ class ValueInput(EscapesControlCharacters, Field):
             self.replace(event.text, *self.selection)
 
 
-class DialogScreen(ClosesOnce, ModalScreen[Answer]):
+class DialogScreen[Answer](ClosesOnce, ModalScreen[Answer]):
     """The base of dialogs."""
 
     TAKES_TEXT: ClassVar = False

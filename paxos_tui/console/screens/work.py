@@ -3,7 +3,7 @@
 import math
 from collections.abc import Callable, Generator, Iterator
 from concurrent.futures import CancelledError, Future
-from typing import Any, ClassVar, Final, Generic, TypeVar
+from typing import Any, ClassVar, Final
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -18,15 +18,13 @@ from paxos_tui.console.widgets.quoting import QuotedText
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import visible
 
-T = TypeVar("T")
-
 QUICK_SECONDS: Final = 0.25
 """Work that finishes within this time gets no dialog."""
 
 POLL_SECONDS: Final = 0.05
 
 
-class Job(Generic[T]):
+class Job[T]:
     """A function that runs on its own thread.
 
     Args:

@@ -1,7 +1,7 @@
 """The explanation pane: sentences that link to the events that support them."""
 
 from collections.abc import Sequence
-from typing import ClassVar, Final, TypeAlias
+from typing import ClassVar, Final
 
 from textual import events
 from textual.app import ComposeResult
@@ -29,7 +29,7 @@ ALWAYS_DEFINED: Final = ("pre-vote",)
 INDENT: Final = 2
 """The cells by which the sentences below the title are indented."""
 
-Legend: TypeAlias = Sequence[tuple[str, str]]
+type Legend = Sequence[tuple[str, str]]
 """Pairs of a glyph or heading and its meaning."""
 
 

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import lru_cache
 from itertools import islice
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple
 
 from paxos_engine.trace.recording.exact_json import canonical_json
 from paxos_engine.trace.recording.files import DamagedFile
@@ -28,7 +28,7 @@ from paxos_engine.trace.recording.json_codec import (
 from paxos_engine.trace.recording.line_decoder import place_text
 from paxos_engine.trace.recording.plain.embedded_json import UNREADABLE, Embedded, embedded_objects
 
-BallotParts: TypeAlias = tuple[int | float | str, ...]
+type BallotParts = tuple[int | float | str, ...]
 """A ballot as its numbers and names, which are compared from left to right."""
 
 PROMISED: Final = "promised"

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 from concurrent.futures import CancelledError
-from typing import TypeVar
 
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.scenarios import ScenarioError
@@ -12,13 +11,11 @@ from paxos_tui.console.working_folder import FOLDER_DELETED, is_in_deleted_folde
 from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.lab import LabTimeline, as_lab
 
-T = TypeVar("T")
-
 
 class JobHandler(Handler):
     """A handler whose actions may take long."""
 
-    def run(self, job: Job[T], then: Callable[[T], None]) -> None:
+    def run[T](self, job: Job[T], then: Callable[[T], None]) -> None:
         """Run `job` and pass its result to `then`, or show why it was refused."""
 
         def finish(_: object = None) -> None:
@@ -59,7 +56,7 @@ class LabHandler(JobHandler):
         """Make one move at the cursor, with a progress bar if it takes long."""
         self._change(lambda lab, job: lab.do(*actions, progress=job.report), then)
 
-    def change(self, work: Callable[[Lab], T], then: Callable[[T], None] | None = None) -> None:
+    def change[T](self, work: Callable[[Lab], T], then: Callable[[T], None] | None = None) -> None:
         """Rewind the lab to the cursor, apply `work`, and show the result.
 
         Args:
@@ -68,7 +65,9 @@ class LabHandler(JobHandler):
         """
         self._change(lambda lab, _: work(lab), then)
 
-    def _change(self, work: Callable[[Lab, Job[T]], T], then: Callable[[T], None] | None) -> None:
+    def _change[T](
+        self, work: Callable[[Lab, Job[T]], T], then: Callable[[T], None] | None
+    ) -> None:
         timeline = self.timeline
         timeline.finish_seek()
         timeline.queued_moves.clear()
