@@ -22,6 +22,10 @@ from paxos_tui.commands.shared.console import (
 )
 from paxos_tui.commands.shared.files import record_option
 from paxos_tui.commands.shared.options import console_options
+lazy from paxos_engine.distributed.attach.attached import AttachedCluster
+lazy from paxos_engine.distributed.spec import load_spec
+lazy from paxos_tui.console.handlers.processes import left_down_text
+lazy from paxos_tui.timeline.attached import AttachedTimeline
 
 
 @click.command()
@@ -39,11 +43,6 @@ def attach(directory: Path, readonly: bool, record: Path | None, **console: Any)
     """
     require_terminal(f"paxos-tui status {shlex.quote(str(directory))}")
     refuse_recording_to_screen(record)
-    from paxos_engine.distributed.attach.attached import AttachedCluster
-    from paxos_engine.distributed.spec import load_spec
-    from paxos_tui.console.handlers.processes import left_down_text
-    from paxos_tui.timeline.attached import AttachedTimeline
-
     setup = prepare_console(**console, record=record)
     with one_line_errors():
         if record is not None:

@@ -8,9 +8,10 @@ import sys
 import threading
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
+lazy from rich.console import Console
+lazy from rich.progress import BarColumn, Progress, TextColumn, TimeElapsedColumn
 
 from paxos_tui.commands.shared.backup_file import NO_QUORUM_NOTE, load_backup, print_origin
 from paxos_tui.commands.shared.cluster_dir import (
@@ -20,10 +21,14 @@ from paxos_tui.commands.shared.cluster_dir import (
     timeout_option,
 )
 from paxos_tui.commands.shared.files import UserPath
-
-if TYPE_CHECKING:
-    from paxos_engine.distributed.backup.download import Downloaded, OnProgress
-    from paxos_engine.distributed.client.remote_subscription import FetchProgress
+lazy from paxos_engine.distributed.backup.download import Downloaded, OnProgress, download
+lazy from paxos_engine.distributed.backup.output_file import output_file
+lazy from paxos_engine.distributed.backup.output_stream import OutputStream
+lazy from paxos_engine.distributed.backup.target_instance import NoQuorum, Unavailable
+lazy from paxos_engine.distributed.client.remote_subscription import FetchProgress
+lazy from paxos_engine.distributed.keys import load_key
+lazy from paxos_engine.distributed.log_format import printable
+lazy from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec
 
 
 @click.command()
@@ -93,14 +98,6 @@ def _check(file: Path, *, as_json: bool) -> None:
 def _take(
     directory: Path, file: str, timeout: float, *, force: bool, without_quorum: bool, as_json: bool
 ) -> None:
-    from paxos_engine.distributed.backup.download import download
-    from paxos_engine.distributed.backup.output_file import output_file
-    from paxos_engine.distributed.backup.output_stream import OutputStream
-    from paxos_engine.distributed.backup.target_instance import NoQuorum, Unavailable
-    from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.log_format import printable
-    from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec
-
     to_stdout = file == "-"
     if to_stdout and sys.stdout.isatty():
         raise click.UsageError("a backup is binary data: give a file name, or redirect the output")
@@ -183,9 +180,6 @@ def _progress_bar(awaited: str) -> Iterator[OnProgress]:
     if not sys.stderr.isatty():
         yield lambda progress, target: None
         return
-    from rich.console import Console
-    from rich.progress import BarColumn, Progress, TextColumn, TimeElapsedColumn
-
     columns = (BarColumn(30), TimeElapsedColumn(), TextColumn("{task.description}"))
     console = Console(stderr=True)
     with Progress(*columns, console=console, transient=True, redirect_stdout=False) as bar:

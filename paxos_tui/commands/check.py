@@ -8,6 +8,8 @@ import click
 from paxos_engine import TraceFormatError
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import trace_argument, unreadable
+lazy from paxos_engine.checks.voting.cluster_size import ClusterSizeError
+lazy from paxos_tui.commands.reports.check import EXIT_CODES, check_file, show
 
 
 @click.command()
@@ -48,9 +50,6 @@ def check(
     It is 3 if your program departs from the paper without harm, or if the log cannot be fully
     checked, because lines are missing, damaged or not understood.
     """
-    from paxos_engine.checks.voting.cluster_size import ClusterSizeError
-    from paxos_tui.commands.reports.check import EXIT_CODES, check_file, show
-
     try:
         judgement = check_file(*files, votes_only=votes_only, acceptors=acceptors, phase2=phase2)
     except (TraceFormatError, ClusterSizeError) as error:

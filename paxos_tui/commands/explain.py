@@ -9,6 +9,10 @@ import click
 
 from paxos_engine import TraceFormatError
 from paxos_tui.commands.shared.files import INCOMPLETE, trace_argument, unreadable
+lazy from paxos_engine.why.glossary import TERMS
+lazy from paxos_tui.commands.reports.explain import answer_from, question_of, show
+lazy from paxos_tui.picture.legend import meanings
+lazy from paxos_tui.wrapping import fit
 
 
 @click.command()
@@ -41,11 +45,6 @@ def explain(files: tuple[Path, ...], word: str | None, as_json: bool, **asked: A
     The exit code is 3 if the recording is damaged, departs from the format, or lacks the events
     that hold the answer.
     """
-    from paxos_engine.why.glossary import TERMS
-    from paxos_tui.commands.reports.explain import answer_from, question_of, show
-    from paxos_tui.picture.legend import meanings
-    from paxos_tui.wrapping import fit
-
     if word is not None:
         found = meanings(word)
         if not found:

@@ -9,7 +9,7 @@ import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import click
 
@@ -19,9 +19,25 @@ from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import UserPath, refuse_overwriting
 from paxos_tui.commands.shared.options import console_options, pop_console_options
 from paxos_tui.commands.shared.user_code import grader_failures, refuse_log
-
-if TYPE_CHECKING:
-    from paxos_tui.marking.gradebook import Gradebook
+lazy from paxos_engine.grader.program import Program
+lazy from paxos_engine.grader.source import write_skeleton
+lazy from paxos_engine.grader.steps import CodeError
+lazy from paxos_engine.simulation.executors import processors
+lazy from paxos_engine.trace.recording.overwriting import overwritten_input
+lazy from paxos_tui.commands.reports.grade_class import ClassReport
+lazy from paxos_tui.commands.reports.gradebook import GradebookReport
+lazy from paxos_tui.grade_report.as_json import report_data
+lazy from paxos_tui.grade_report.as_text import report_lines
+lazy from paxos_tui.grade_report.progress import grade_with_progress
+lazy from paxos_tui.grade_report.report import EXIT_CODES
+lazy from paxos_tui.marking.gradebook import Gradebook, GradebookError, read_gradebook
+lazy from paxos_tui.marking.layouts import LAYOUTS
+lazy from paxos_tui.marking.rosters import parse_number
+lazy from paxos_tui.marking.submissions import FolderError, find_submissions
+lazy from paxos_tui.marking.transfer import transfer_marks
+lazy from paxos_tui.signals import handle_signals
+lazy from paxos_tui.text import visible
+lazy from paxos_tui.timeline.graded import counterexample_timeline
 
 STDOUT: Final = Path("-")
 
@@ -156,14 +172,6 @@ def grade(
 def _grade_file(
     file: Path, as_json: bool, in_lab: bool, console: dict[str, Any], exercise: str, effort: int
 ) -> None:
-    from paxos_engine.grader.program import Program
-    from paxos_engine.grader.steps import CodeError
-    from paxos_tui.grade_report.as_json import report_data
-    from paxos_tui.grade_report.as_text import report_lines
-    from paxos_tui.grade_report.progress import grade_with_progress
-    from paxos_tui.grade_report.report import EXIT_CODES
-    from paxos_tui.text import visible
-
     try:
         program = Program(file)
         if exercise == "log" and not program.is_log:
@@ -181,8 +189,6 @@ def _grade_file(
             refuse_log(program, "--lab")
         report = grade_with_progress(program, effort=effort)
         if in_lab and report.narration is not None:
-            from paxos_tui.timeline.graded import counterexample_timeline
-
             timeline = counterexample_timeline(program, report.narration, report.summary)
             if code := open_console(prepare_console(**console), timeline=timeline):
                 sys.exit(code)
@@ -199,15 +205,6 @@ def _grade_file(
 def _grade_class(
     paths: Sequence[Path], as_json: bool, options: _ClassOptions, exercise: str, effort: int
 ) -> None:
-    from paxos_engine.simulation.executors import processors
-    from paxos_tui.commands.reports.grade_class import ClassReport
-    from paxos_tui.commands.reports.gradebook import GradebookReport
-    from paxos_tui.marking.layouts import LAYOUTS
-    from paxos_tui.marking.submissions import FolderError, find_submissions
-    from paxos_tui.marking.transfer import transfer_marks
-    from paxos_tui.signals import handle_signals
-    from paxos_tui.text import visible
-
     _check_options(options, as_json)
     table = options.table
     gradebook = _read_gradebook(options)
@@ -268,11 +265,6 @@ def _check_options(options: _ClassOptions, as_json: bool) -> None:
 
 def _read_gradebook(options: _ClassOptions) -> Gradebook | None:
     """Return the gradebook, if there is one. Exit at once if it could not be filled in."""
-    from paxos_engine.trace.recording.overwriting import overwritten_input
-    from paxos_tui.marking.gradebook import GradebookError, read_gradebook
-    from paxos_tui.marking.rosters import parse_number
-    from paxos_tui.text import visible
-
     if (path := options.gradebook) is None:
         return None
     points = parse_number(options.points or "")
@@ -295,8 +287,6 @@ def _marked_copy(gradebook: Path) -> Path:
 
 def _write_marks(path: Path, contents: bytes) -> Path | None:
     """Write a file that only its owner can read. Return where an earlier one is kept, if one is."""
-    from paxos_tui.text import visible
-
     kept = _keep_earlier_copy(path, contents)
     try:
         write_private(path, contents)
@@ -308,8 +298,6 @@ def _write_marks(path: Path, contents: bytes) -> Path | None:
 
 def _keep_earlier_copy(path: Path, contents: bytes) -> Path | None:
     """Copy a file with other contents to a free name, since marks may have been typed into it."""
-    from paxos_tui.text import visible
-
     try:
         earlier = path.read_bytes() if path.is_file() else b""
         if earlier in (b"", contents):
@@ -326,8 +314,6 @@ def _keep_earlier_copy(path: Path, contents: bytes) -> Path | None:
 
 def _check_table(table: Path) -> None:
     """Exit at once if the marks could not be written, since grading may take an hour."""
-    from paxos_tui.text import visible
-
     name = visible(str(table), full=True)
     if table.suffix.lower() in (".py", *PACKED_SUFFIXES):
         fail(f"--csv {name} would replace a file with code: name a file such as marks.csv")
@@ -341,9 +327,6 @@ def _check_table(table: Path) -> None:
 
 
 def _write_skeleton(file: Path, *, is_log: bool) -> None:
-    from paxos_engine.grader.source import write_skeleton
-    from paxos_tui.text import visible
-
     name = visible(shlex.quote(str(file)), full=True)
     try:
         write_skeleton(file, is_log=is_log)

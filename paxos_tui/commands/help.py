@@ -5,14 +5,15 @@ import shutil
 import sys
 from collections.abc import Iterable, Iterator
 from pathlib import PurePath
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
+lazy from markdown_it.token import Token
+lazy from rich.console import Console, ConsoleOptions, RenderResult
+lazy from rich.markdown import Markdown, TableElement
+lazy from rich.table import Table
 
 from paxos_tui.manual_pages import sections, title_of
-
-if TYPE_CHECKING:
-    from markdown_it.token import Token
 
 MAX_WIDTH: Final = 100
 """Columns beyond which lines of prose are hard to follow."""
@@ -68,11 +69,8 @@ def _command_help(name: str) -> str:
 
 def render_markdown(text: str) -> str:
     """Return Markdown as plain text that fits the terminal."""
-    # Rich takes a while to import, and only this needs it.
-    from rich.console import Console, ConsoleOptions, RenderResult
-    from rich.markdown import Markdown, TableElement
-    from rich.table import Table
 
+    # Rich takes a while to import, and only this needs it.
     class WholeWords(TableElement):
         """A table that wraps overlong words, which Rich would truncate."""
 

@@ -4,7 +4,7 @@ import os
 import shlex
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -14,10 +14,16 @@ from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_e
 from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.options import quorum_options
 from paxos_tui.commands.shared.repeats import merge_lists
-
-if TYPE_CHECKING:
-    from paxos_engine.distributed.init.salvage import Loss
-    from paxos_engine.distributed.spec import ClusterSpec
+lazy from paxos_engine.distributed.init.create import (
+    LOOPBACK,
+    host_tolerance,
+    plan_cluster,
+    write_cluster,
+)
+lazy from paxos_engine.distributed.init.restore import restore_cluster
+lazy from paxos_engine.distributed.init.salvage import Loss
+lazy from paxos_engine.distributed.init.successor import create_successor
+lazy from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec
 
 _QUORUM_OPTIONS: list[Callable[[Any], Any]] = quorum_options()
 _phase1_option, _phase2_option = _QUORUM_OPTIONS
@@ -81,8 +87,6 @@ def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options
     This writes cluster.toml and the secret cluster.key into DIR. Copy both to every machine that
     runs nodes or uses the cluster. "paxos-tui help cluster" explains the rest.
     """
-    from paxos_engine.distributed.init.create import plan_cluster, write_cluster
-
     if hosts and not merge_lists(hosts):
         raise click.UsageError("--hosts is empty: name the machines, or leave it out")
     if source is not None and _is_backup(source):
@@ -105,14 +109,10 @@ def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options
 
 
 def _is_backup(source: Path) -> bool:
-    from paxos_engine.distributed.spec import CLUSTER_FILE
-
     return not os.path.isdir(source) and source.name != CLUSTER_FILE
 
 
 def _restore(directory: Path, source: Path, **options: Any) -> None:
-    from paxos_engine.distributed.init.restore import restore_cluster
-
     with one_line_errors():
         backup = load_backup(source, "--from")
         restored = restore_cluster(directory, backup, **options)
@@ -126,8 +126,6 @@ def _restore(directory: Path, source: Path, **options: Any) -> None:
 
 
 def _init_successor(directory: Path, source: Path, **options: Any) -> None:
-    from paxos_engine.distributed.init.successor import create_successor
-
     with one_line_errors():
         successor = create_successor(directory, source, **options)
     for warning in successor.warnings:
@@ -168,8 +166,6 @@ def _loss_lines(loss: Loss, last: int) -> Iterator[str]:
 
 
 def _print_summary(spec: ClusterSpec) -> None:
-    from paxos_engine.distributed.init.create import LOOPBACK, host_tolerance
-
     click.echo(f"Wrote cluster.toml and cluster.key in {spec.directory}.")
     for name, address in spec.nodes.items():
         click.echo(f"  {name:4}{address}")

@@ -10,6 +10,8 @@ from paxos_tui.commands.shared.console import open_console, prepare_console, req
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options, option_with_default, rule_option
 from paxos_tui.commands.shared.user_code import code_option, load_code
+lazy from paxos_engine.lab import Lab, LabError
+lazy from paxos_tui.timeline.lab import LabTimeline, welcome
 
 
 @click.command()
@@ -32,9 +34,6 @@ def lab(
     if code and (rule or not single):
         fail("--code replaces the rules of the textbook case: add --single, and leave out --rule")
     require_terminal("paxos_engine.Lab in Python; see paxos-tui help lab")
-    from paxos_engine.lab import Lab, LabError
-    from paxos_tui.timeline.lab import LabTimeline, welcome
-
     rules = load_code(code) if code else rule
     start = Lab.single if single else Lab
     try:

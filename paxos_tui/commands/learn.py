@@ -8,6 +8,9 @@ import click
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options
+lazy from paxos_tui.commands.reports.learn import check_lessons, list_lessons, select
+lazy from paxos_tui.course.progress import CourseProgress
+lazy from paxos_tui.course.session import LessonSession
 
 
 @click.command()
@@ -26,8 +29,6 @@ def learn(
 
     With --check, the exit code is 1 if a lesson does not work, and 2 if a file is invalid.
     """
-    from paxos_tui.commands.reports.learn import check_lessons, list_lessons, select
-
     if listing and checking:
         fail("choose one of --list and --check")
     if as_json and not listing:
@@ -40,9 +41,6 @@ def learn(
         list_lessons(course, lessons, as_json=as_json)
         return
     require_terminal("paxos-tui learn --list")
-    from paxos_tui.course.progress import CourseProgress
-    from paxos_tui.course.session import LessonSession
-
     progress = CourseProgress(course)
     session = LessonSession(course, lesson or progress.lesson_to_resume(), progress)
     progress.bookmark(session.lesson)

@@ -4,7 +4,7 @@ import shlex
 import sys
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -17,10 +17,16 @@ from paxos_tui.commands.shared.files import record_option
 from paxos_tui.commands.shared.options import console_options, rule_option
 from paxos_tui.commands.shared.progress import progress_bar
 from paxos_tui.commands.shared.user_code import code_option, load_code, load_rule, variant_failures
-
-if TYPE_CHECKING:
-    from paxos_engine.scenarios import Scenario
-    from paxos_tui.timeline.scenario import ScenarioTimeline
+lazy from paxos_engine.scenarios import Scenario, ScenarioError, shipped_scenario
+lazy from paxos_engine.scenarios.runner import pin_source
+lazy from paxos_tui.commands.reports.scenarios import (
+    find_scenario,
+    play_all,
+    play_one,
+    run_and_record,
+)
+lazy from paxos_tui.timeline.narrated_scenario import NarratedScenario
+lazy from paxos_tui.timeline.scenario import ScenarioTimeline
 
 
 @click.command()
@@ -57,9 +63,6 @@ def play(
     With --headless, --ladder or --mermaid, the exit code is 0 if everything went as expected, and 1
     if not. It is 2 if there is no such scenario or its file has a mistake.
     """
-    from paxos_engine.scenarios import ScenarioError
-    from paxos_tui.commands.reports.scenarios import play_all, play_one
-
     if headless + ladder + mermaid > 1:
         fail("choose one of --headless, --ladder and --mermaid")
     if every and not headless:
@@ -96,11 +99,6 @@ def play(
 
 def _timeline(scenario: Scenario, wrong: bool, record: Path | None) -> ScenarioTimeline:
     """Play a scenario, and return it as the console shows it."""
-    from paxos_engine.scenarios.runner import pin_source
-    from paxos_tui.commands.reports.scenarios import run_and_record
-    from paxos_tui.timeline.narrated_scenario import NarratedScenario
-    from paxos_tui.timeline.scenario import ScenarioTimeline
-
     with progress_bar("replaying") as bar:
         pinning, playing, preloading = stages(bar, 3, 2, 2)
         scenario = pin_source(scenario, pinning)  # the lab and what if play it again
@@ -110,8 +108,6 @@ def _timeline(scenario: Scenario, wrong: bool, record: Path | None) -> ScenarioT
 
 def _find(name: str, code: Path | None, rule: str) -> Scenario:
     """Return the scenario, after loading the user's code if its moves need it."""
-    from paxos_tui.commands.reports.scenarios import find_scenario
-
     if rule:
         if code:
             fail("choose one of --code and --rule")
@@ -129,8 +125,6 @@ def _find(name: str, code: Path | None, rule: str) -> Scenario:
 
 def _under_variant(scenario: Scenario, variant: RuleSet) -> Scenario:
     """Return a scenario for `--rule`, which does not present our story as the variant's."""
-    from paxos_engine.scenarios import shipped_scenario
-
     if shipped_scenario(scenario.file) is not None:
         note = "The story was written for the built-in rules, and may not fit"
         variant = variant._replace(description=f"{variant.description}. {note}")

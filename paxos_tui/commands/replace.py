@@ -2,15 +2,17 @@
 
 import shlex
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
 from paxos_tui.commands.shared.cluster_dir import directory_argument, listen_option, one_line_errors
 from paxos_tui.commands.shared.options import node_names
-
-if TYPE_CHECKING:
-    from paxos_engine.distributed.supervisor.replace import Replacement
+lazy from paxos_engine.distributed.advice_text import listen_suffix
+lazy from paxos_engine.distributed.keys import load_key
+lazy from paxos_engine.distributed.log_format import printable
+lazy from paxos_engine.distributed.rpc import RpcError
+lazy from paxos_engine.distributed.spec import load_spec
+lazy from paxos_engine.distributed.supervisor.replace import Replacement, replace_disks
 
 
 @click.command()
@@ -27,13 +29,6 @@ def replace(directory: Path, names: tuple[str, ...], listen: str) -> None:
     It refuses a node that runs or whose disk looks intact; move a disk from a backup away first.
     It also refuses while no other leader has the history. It deletes nothing, and can be repeated.
     """
-    from paxos_engine.distributed.advice_text import listen_suffix
-    from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.log_format import printable
-    from paxos_engine.distributed.rpc import RpcError
-    from paxos_engine.distributed.spec import load_spec
-    from paxos_engine.distributed.supervisor.replace import replace_disks
-
     if not (nodes := node_names(names)):
         raise click.UsageError("name the nodes that need a new disk, such as A1 L1")
     with one_line_errors(RpcError):

@@ -4,7 +4,7 @@ import shlex
 import sys
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -15,9 +15,11 @@ from paxos_tui.commands.shared.files import trace_argument, unreadable
 from paxos_tui.commands.shared.options import console_options, rule_option
 from paxos_tui.commands.shared.user_code import load_rule
 from paxos_tui.picture.selection import Span, parse_span
-
-if TYPE_CHECKING:
-    from paxos_tui.timeline.timeline import RecordedTimeline
+lazy from paxos_engine.runner import THREADS
+lazy from paxos_tui.commands.shared.traces import merged_file
+lazy from paxos_tui.text import visible
+lazy from paxos_tui.timeline.cause_search import CauseSearch
+lazy from paxos_tui.timeline.timeline import RecordedTimeline
 
 
 def _span(context: click.Context, parameter: click.Parameter, text: str | None) -> Span | None:
@@ -114,12 +116,6 @@ def replay(
 
 def open_timeline(files: Sequence[Path]) -> RecordedTimeline:
     """Return the timeline of a recording, or of the merged files of its processes."""
-    from paxos_engine.runner import THREADS
-    from paxos_tui.commands.shared.traces import merged_file
-    from paxos_tui.text import visible
-    from paxos_tui.timeline.cause_search import CauseSearch
-    from paxos_tui.timeline.timeline import RecordedTimeline
-
     title = f"paxos-tui replay {visible(' '.join(file.name for file in files), 40)}"
     source = TraceFile(files[0]) if len(files) == 1 else merged_file(files)
     timeline = RecordedTimeline(source, title, CauseSearch(source, THREADS))

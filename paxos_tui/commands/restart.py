@@ -4,7 +4,6 @@ import shlex
 import sys
 import time
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -15,9 +14,15 @@ from paxos_tui.commands.shared.cluster_dir import (
 )
 from paxos_tui.commands.shared.options import node_names
 from paxos_tui.commands.shared.steps import steps_text
-
-if TYPE_CHECKING:
-    from paxos_engine.distributed.supervisor.restart import Restarter
+lazy from paxos_engine.distributed.keys import load_key
+lazy from paxos_engine.distributed.log_format import printable
+lazy from paxos_engine.distributed.spec import load_spec
+lazy from paxos_engine.distributed.supervisor.restart import (
+    NotBack,
+    Restarter,
+    RestartRefused,
+    ResultsDiffer,
+)
 
 
 @click.command()
@@ -40,15 +45,6 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
 
     The exit code is 0 if all are back, 1 if one is not or differs, and 2 if a step was refused.
     """
-    from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.spec import load_spec
-    from paxos_engine.distributed.supervisor.restart import (
-        NotBack,
-        Restarter,
-        RestartRefused,
-        ResultsDiffer,
-    )
-
     if not (nodes := node_names(names)):
         raise click.UsageError("name the nodes to restart, such as A1 L1, or all")
     with one_line_errors(RestartRefused):
@@ -67,9 +63,6 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
 
 def _restart_each(restarter: Restarter, names: list[str], directory: Path) -> None:
     """Restart `names`. If that ends early, print the command that does the rest."""
-    from paxos_engine.distributed.log_format import printable
-    from paxos_engine.distributed.supervisor.restart import ResultsDiffer
-
     left = list(names)
     problem = ""
     try:
@@ -92,6 +85,4 @@ def _restart_each(restarter: Restarter, names: list[str], directory: Path) -> No
 
 
 def _warn(text: str) -> None:
-    from paxos_engine.distributed.log_format import printable
-
     click.echo(f"paxos-tui: {printable(text)}", err=True)

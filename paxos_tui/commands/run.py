@@ -11,6 +11,7 @@ from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.help_layout import GroupedOptionsCommand
 from paxos_tui.commands.shared.options import cluster_options, node_names, option_with_default
 from paxos_tui.commands.shared.workloads import WORKLOADS
+lazy from paxos_tui.commands.reports.run import run_demo
 
 
 @click.command(cls=GroupedOptionsCommand)
@@ -54,8 +55,6 @@ def run(
     It prints the leaders' histories, throughput and latency. The exit code is 0 only if every
     command is chosen, all histories agree, and neither the cluster nor its recording had an error.
     """
-    from paxos_tui.commands.reports.run import run_demo
-
     config = make_config(**options)
     known = [*config.shape.leader_names, *config.shape.acceptor_names]
     nodes = list(node_names(failing))

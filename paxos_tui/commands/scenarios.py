@@ -2,11 +2,11 @@
 
 import click
 
+lazy from paxos_tui.commands.reports.scenarios import list_scenarios
+
 
 @click.command()
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON list.")
 def scenarios(as_json: bool) -> None:
     """List the scenarios, which show why each rule matters."""
-    from paxos_tui.commands.reports.scenarios import list_scenarios
-
     list_scenarios(as_json=as_json)

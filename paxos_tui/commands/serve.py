@@ -7,19 +7,26 @@ import sys
 from contextlib import ExitStack
 from importlib.util import find_spec
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import click
+lazy from platformdirs import user_state_path
 
 from paxos_engine.extras import install_command
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.options import option_with_default
 from paxos_tui.web.limits import DEFAULT_IDLE_MINUTES, DEFAULT_VISITORS, MAX_NAMES
-
-if TYPE_CHECKING:
-    from paxos_engine.lessons.catalog import Course
-    from paxos_tui.web.roster import Roster
+lazy from paxos_engine.lessons.catalog import BUILT_IN, Course
+lazy from paxos_tui.commands.reports.learn import select
+lazy from paxos_tui.prose import readable
+lazy from paxos_tui.spreadsheet import csv_bytes
+lazy from paxos_tui.text import counted
+lazy from paxos_tui.web.address import Address, listen, parse_public_url
+lazy from paxos_tui.web.classroom import Classroom
+lazy from paxos_tui.web.report import csv_rows, make_report, question_lines, visitor_lines
+lazy from paxos_tui.web.roster import Roster, RosterError
+lazy from paxos_tui.web.server import Site
 
 WEB_MODULES: Final = ("textual_serve", "aiohttp", "psutil")
 
@@ -80,12 +87,6 @@ def serve(
         fail("choose one of --csv and --json")
     if not report and not all(map(find_spec, WEB_MODULES)):
         fail(f"serve needs the extra web. Install it with: {install_command('web')}")
-    from platformdirs import user_state_path
-
-    from paxos_engine.lessons.catalog import BUILT_IN
-    from paxos_tui.commands.reports.learn import select
-    from paxos_tui.web.roster import Roster
-
     course, _ = select([os.path.join(".", course_dir)] if course_dir else [], tolerant=False)
     roster = Roster(data_dir or user_state_path("paxos-tui") / "class")
     if report:
@@ -95,17 +96,12 @@ def serve(
 
 
 def _load(roster: Roster) -> None:
-    from paxos_tui.prose import readable
-
     roster.load()
     for problem in roster.problems:
         click.echo(f"paxos-tui: {readable(problem)}", err=True)
 
 
 def _report(course: Course, roster: Roster, as_csv: bool, as_json: bool, questions: bool) -> None:
-    from paxos_tui.spreadsheet import csv_bytes
-    from paxos_tui.web.report import csv_rows, make_report, question_lines, visitor_lines
-
     try:
         _load(roster)
     except OSError as error:
@@ -136,12 +132,6 @@ def _serve(
     max_visitors: int,
     idle_minutes: int,
 ) -> None:
-    from paxos_tui.text import counted
-    from paxos_tui.web.address import Address, listen, parse_public_url
-    from paxos_tui.web.classroom import Classroom
-    from paxos_tui.web.roster import RosterError
-    from paxos_tui.web.server import Site
-
     with ExitStack() as stack:
         try:
             url = None if public_url is None else parse_public_url(public_url)

@@ -7,6 +7,10 @@ import click
 
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import UserPath
+lazy from paxos_tui.commands.reports.learn import select
+lazy from paxos_tui.prose import readable
+lazy from paxos_tui.site.build import build_site
+lazy from paxos_tui.site.parts import BuildError
 
 
 @click.command()
@@ -18,11 +22,6 @@ def site(out: Path, course: Path | None) -> None:
     Any web host can serve the folder OUT, because everything runs in the visitor's browser. COURSE
     is a folder of your own lessons. Building needs npm. See "paxos-tui help site".
     """
-    from paxos_tui.commands.reports.learn import select
-    from paxos_tui.prose import readable
-    from paxos_tui.site.build import build_site
-    from paxos_tui.site.parts import BuildError
-
     lessons, _ = select([os.path.join(".", course)] if course else [], tolerant=False)
     try:
         build_site(out, lessons, click.echo)

@@ -10,6 +10,12 @@ from paxos_tui.commands.shared.cluster_dir import directory_argument, listen_opt
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import node_names
 from paxos_tui.signals import handle_signals
+lazy from paxos_engine.distributed.keys import load_key
+lazy from paxos_engine.distributed.log_format import log_to_stderr, printable
+lazy from paxos_engine.distributed.spec import load_spec
+lazy from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
+lazy from paxos_engine.runtime.config import ConfigError
+lazy from paxos_tui.log_relay import relayed_log
 
 
 @click.command()
@@ -39,13 +45,6 @@ def up(directory: Path, names: tuple[str, ...], listen: str, **options: bool) ->
     tries your state machine, and so makes no disks. A disk that hangs or gives I/O errors stops
     only its own node.
     """
-    from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.log_format import log_to_stderr, printable
-    from paxos_engine.distributed.spec import load_spec
-    from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
-    from paxos_engine.runtime.config import ConfigError
-    from paxos_tui.log_relay import relayed_log
-
     with one_line_errors(NodeFailure), relayed_log() as output:
         log_to_stderr(logging.INFO)
         spec = load_spec(directory)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
 
@@ -23,9 +23,9 @@ from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for
 from paxos_tui.picture.plain import LOOKAHEAD_ENTRIES, lines, rows_of
 from paxos_tui.picture.selection import Span, select_events, select_instances
-
-if TYPE_CHECKING:
-    from paxos_engine.scenarios import Scenario
+lazy from paxos_engine.scenarios import Scenario
+lazy from paxos_tui.commands.reports.scenarios import run_and_record
+lazy from paxos_tui.timeline.narrated_scenario import NarratedScenario
 
 WIDTH: Final = 120
 """The line width if neither `--width` nor the terminal gives one."""
@@ -131,9 +131,6 @@ def show_scenario(
     scenario: Scenario, wrong: bool, record: Path | None, *, mermaid: bool, plain: bool
 ) -> int:
     """Play a scenario, and print its ladder rows with the narration; return the exit code."""
-    from paxos_tui.commands.reports.scenarios import run_and_record
-    from paxos_tui.timeline.narrated_scenario import NarratedScenario
-
     with progress_bar("replaying") as bar:
         playing, folding, drawing = stages(bar, 6, 2, 1)
         performance = run_and_record(scenario, wrong, record, playing)

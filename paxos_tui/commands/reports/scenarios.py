@@ -30,6 +30,8 @@ from paxos_tui.commands.shared.user_code import code_files
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
 from paxos_tui.wrapping import fit, wrap
+lazy from paxos_engine.simulation.exhaustive.counterexample import check_entries
+lazy from paxos_engine.variants.effect import effect_in_performance
 
 PIPED_WIDTH: Final = 100
 LABEL_WIDTH: Final = 12
@@ -172,9 +174,6 @@ def report_lines(performance: Performance, progress: Progress | None = None) -> 
 
 def _variant_lines(performance: Performance, progress: Progress | None) -> Iterator[str]:
     """Say where the variant has acted unlike the built-in rules, and which of them it breaks."""
-    from paxos_engine.simulation.exhaustive.counterexample import check_entries
-    from paxos_engine.variants.effect import effect_in_performance
-
     effect = effect_in_performance(performance, progress)
     no_effect = "none: the variant acts like the built-in rules in this run"
     yield from _labelled("effect", with_session_names(str(effect or no_effect)))

@@ -3,21 +3,18 @@
 import contextlib
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
 
-if TYPE_CHECKING:
-    from paxos_engine.distributed.backup.file_format import Backup
+lazy from paxos_engine.distributed.backup.file_format import Backup, read_backup
+lazy from paxos_engine.distributed.node_store import storage_errors
 
 NO_QUORUM_NOTE: Final = "It was taken without a quorum, so later answers may be missing."
 
 
 def load_backup(source: Path, option: str) -> Backup:
     """Read the whole backup that was given with `option`; StorageError if it is not one."""
-    from paxos_engine.distributed.backup.file_format import read_backup
-    from paxos_engine.distributed.node_store import storage_errors
-
     is_stdin = str(source) == "-"
     if is_stdin and sys.stdin.isatty():
         raise click.UsageError(f"{option} - reads a backup from standard input: redirect it")

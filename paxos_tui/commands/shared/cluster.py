@@ -5,7 +5,7 @@ import signal
 import sys
 import warnings
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import click
 
@@ -14,9 +14,8 @@ from paxos_engine.runner import THREADS, Runner
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import refuse_overwriting
 from paxos_tui.signals import handle_signals
-
-if TYPE_CHECKING:
-    from paxos_engine import Cluster
+lazy from paxos_engine import Cluster, PortInUse
+lazy from paxos_tui.live_cluster import stop_at_once
 
 
 class Invocation(NamedTuple):
@@ -50,8 +49,6 @@ def make_config(**options: Any) -> ClusterConfig:
 
 def make_cluster(config: ClusterConfig) -> Cluster:
     """Create the cluster, or exit with a one-line error."""
-    from paxos_engine import Cluster, PortInUse
-
     try:
         if config.record and config.data_dir:
             from paxos_engine.storage.datadir import data_files
@@ -73,8 +70,6 @@ def quorum_notice(config: ClusterConfig) -> str:
 @contextlib.contextmanager
 def stopping(cluster: Cluster) -> Iterator[None]:
     """Stop the cluster when the context exits, also on Ctrl-C, SIGTERM or SIGHUP."""
-    from paxos_tui.live_cluster import stop_at_once
-
     with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
         try:
             yield

@@ -11,6 +11,9 @@ import click
 from paxos_engine import ConfigError, StorageError
 from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.options import option_with_default
+lazy from paxos_engine.distributed.address import parse_listen_host
+lazy from paxos_engine.distributed.ownership import CLUSTER_PARTS
+lazy from paxos_engine.trace.recording.overwriting import overwritten_input
 
 directory_argument = click.argument("directory", metavar="DIR", type=UserPath(path_type=Path))
 json_option = click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
@@ -34,8 +37,6 @@ def listen_option[F: Callable[..., Any]](description: str) -> Callable[[F], F]:
 
 
 def _listen_host(context: click.Context, parameter: click.Parameter, text: str | None) -> str:
-    from paxos_engine.distributed.address import parse_listen_host
-
     with one_line_errors():
         return "" if text is None else parse_listen_host(text)
 
@@ -61,8 +62,5 @@ def one_line_errors(*also: type[Exception]) -> Iterator[None]:
 
 def refuse_cluster_file(file: Path, directory: Path) -> None:
     """Keep an output from replacing, or lying among, the files that the cluster needs."""
-    from paxos_engine.distributed.ownership import CLUSTER_PARTS
-    from paxos_engine.trace.recording.overwriting import overwritten_input
-
     if overwritten_input(file, (directory / part for part in CLUSTER_PARTS)):
         raise click.UsageError(f"{str(file)!r} belongs to the cluster: choose another file")

@@ -11,6 +11,7 @@ from paxos_engine import PROFILES, TraceLevel
 from paxos_engine.roles.assembly.rule_set import is_variant_name
 from paxos_tui.commands.shared.files import UserPath, record_option
 from paxos_tui.commands.shared.repeats import merge_lists
+lazy from paxos_engine.scenarios import WRONG_RULES
 
 option_with_default: Final = partial(click.option, show_default=True)
 """An option whose help names its default."""
@@ -128,8 +129,6 @@ def known_rule(name: str) -> str:
     """
     if not name or is_variant_name(name):
         return name
-    from paxos_engine.scenarios import WRONG_RULES
-
     if name not in WRONG_RULES:
         raise click.UsageError(
             f"there is no wrong rule {name!r}: choose one of {', '.join(WRONG_RULES)},"

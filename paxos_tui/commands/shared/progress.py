@@ -3,13 +3,13 @@
 import contextlib
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy import rich.console
+lazy import rich.progress
 
 from paxos_engine.progress import Progress, ignore_progress, unfinished_percent
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-
-if TYPE_CHECKING:
-    import rich.progress
 
 UPDATE_EVERY: Final = 1_000
 """Events between two updates."""
@@ -54,9 +54,6 @@ def progress_bar(label: str) -> Iterator[Progress]:
 
 
 def _new_display() -> rich.progress.Progress:
-    import rich.console
-    import rich.progress
-
     console = rich.console.Console(stderr=True)
     return rich.progress.Progress(console=console, transient=True, redirect_stdout=False)
 

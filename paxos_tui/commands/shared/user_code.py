@@ -8,7 +8,6 @@ import shlex
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -16,9 +15,18 @@ from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.exit_codes import EXIT_INTERNAL_ERROR
-
-if TYPE_CHECKING:
-    from paxos_engine.grader.program import Program
+lazy from paxos_engine import RecorderError
+lazy from paxos_engine.grader.lab import program_of, rules_of
+lazy from paxos_engine.grader.program import Program
+lazy from paxos_engine.grader.stages import first_error
+lazy from paxos_engine.grader.steps import CodeError, GraderError
+lazy from paxos_engine.roles.assembly.variant import Variant
+lazy from paxos_engine.scenarios import ScenarioError
+lazy from paxos_engine.scenarios.variant_file import load_variant, source_files
+lazy from paxos_engine.scenarios.wrong_rules import rule_sets
+lazy from paxos_engine.simulation.variant_errors import VariantError, describe_error
+lazy from paxos_engine.variants.loop_guard import EndlessLoop, stopping_loops
+lazy from paxos_tui.text import visible
 
 code_option = click.option(
     "--code",
@@ -31,9 +39,6 @@ code_option = click.option(
 @contextlib.contextmanager
 def grader_failures(path: Path, *, as_json: bool = False) -> Iterator[None]:
     """End the command with one line, and without a verdict on the code, if the grader fails."""
-    from paxos_engine.grader.steps import GraderError
-    from paxos_tui.text import visible
-
     try:
         yield
     except GraderError as error:
@@ -46,8 +51,6 @@ def grader_failures(path: Path, *, as_json: bool = False) -> Iterator[None]:
 
 def refuse_log(program: Program, option: str) -> None:
     """Exit if a program is a log, which the lab cannot play."""
-    from paxos_tui.text import visible
-
     if program.is_log:
         name = visible(shlex.quote(str(program.path)), full=True)
         fail(
@@ -58,12 +61,6 @@ def refuse_log(program: Program, option: str) -> None:
 
 def load_rule(name: str) -> RuleSet:
     """Return the rules that `--rule` names, running a variant's file; exit if that fails."""
-    from paxos_engine.scenarios.variant_file import load_variant
-    from paxos_engine.scenarios.wrong_rules import rule_sets
-    from paxos_engine.simulation.variant_errors import VariantError
-    from paxos_engine.variants.loop_guard import EndlessLoop, stopping_loops
-    from paxos_tui.text import visible
-
     if not is_variant_name(name):
         return rule_sets()[name]
     try:
@@ -76,14 +73,6 @@ def load_rule(name: str) -> RuleSet:
 @contextlib.contextmanager
 def variant_failures(rules: RuleSet | None) -> Iterator[None]:
     """End the command with one line if `rules` are a variant that loops or raises an exception."""
-    from paxos_engine import RecorderError
-    from paxos_engine.roles.assembly.variant import Variant
-    from paxos_engine.scenarios import ScenarioError
-    from paxos_engine.scenarios.variant_file import source_files
-    from paxos_engine.simulation.variant_errors import VariantError, describe_error
-    from paxos_engine.variants.loop_guard import EndlessLoop, stopping_loops
-    from paxos_tui.text import visible
-
     if rules is None or not isinstance(variant := rules.classes, Variant):
         yield
         return
@@ -100,12 +89,6 @@ def variant_failures(rules: RuleSet | None) -> Iterator[None]:
 
 def load_code(path: Path) -> RuleSet:
     """Return the file as rules, which work until the command ends; exit if it cannot start."""
-    from paxos_engine.grader.lab import rules_of
-    from paxos_engine.grader.program import Program
-    from paxos_engine.grader.stages import first_error
-    from paxos_engine.grader.steps import CodeError
-    from paxos_tui.text import visible
-
     context = click.get_current_context()
     with grader_failures(path):
         try:
@@ -123,8 +106,6 @@ def code_files(rules: RuleSet | None) -> list[Path]:
     if rules is None:
         return []
     if rules.is_user_code:
-        from paxos_engine.grader.lab import program_of
-
         return [path for path, _ in program_of(rules).sources.files]
     # A variant runs in this process. `getattr` would make lazy modules load.
     modules = sys.modules.copy().values()
