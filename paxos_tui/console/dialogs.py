@@ -96,8 +96,14 @@ class Dialogs:
         self, screen: Screen[T], callback: Callable[[T | None], None] | None = None
     ) -> None:
         """Cover the main screen with `screen`, and pass its result to `callback`."""
+
+        # Textual evaluates the annotations of what it calls, which may name a type-only import.
+        def dismissed(result: T | None) -> None:
+            if callback is not None:
+                callback(result)
+
         use_occlusion(screen, self._paint_hold.is_active)
-        self._app.push_screen(screen, callback)
+        self._app.push_screen(screen, dismissed)
 
     def ask(
         self,

@@ -90,7 +90,7 @@ def test_a_wrong_rule_is_one_class_that_overrides_one_method_of_the_right_one(
     own = [
         name
         for name, what in vars(wrong).items()
-        if inspect.isfunction(what) or isinstance(what, property)
+        if name != "__annotate_func__" and (inspect.isfunction(what) or isinstance(what, property))
     ]
     assert len(own) == 1
     assert hasattr(right, own[0])
