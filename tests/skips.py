@@ -20,7 +20,7 @@ ROOT_REASON = "nothing is forbidden to root"
 
 UNAVOIDABLE = re.compile(
     "Linux|kernel|IPv6|loopback address|device that is always full|namespaces are not allowed"
-    r"|only root|Python 3\.\d+"
+    "|only root"
 )
 """The reasons that no installation can remove. Any other fails CI."""
 

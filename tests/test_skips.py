@@ -29,7 +29,7 @@ def test_user(): assert os.geteuid() == 0
 
 @pytest.mark.parametrize(
     ("reason", "status"),
-    [("needs zsh", 1), ("a new reason", 1), ("needs IPv6", 0), ("not for Python 3.15", 0)],
+    [("needs zsh", 1), ("a new reason", 1), ("needs IPv6", 0), ("not for Python 3.15", 1)],
 )
 def test_only_the_platform_excuses_a_skip(tmp_path, capsys, reason, status):
     log = tmp_path / "log"
