@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Final
 
 REQUIREMENTS: Final = {
-    "dask": ("dask[distributed]>=2024.8",),
-    "web": ("aiohttp>=3.13.2", "psutil>=5.9", "textual-serve==1.1.3"),
+    "dask": ("dask[distributed]>=2026.1",),
+    "web": ("aiohttp>=3.14.4", "psutil>=6", "textual-serve==1.1.3"),
 }
 """The extras for users, as in `pyproject.toml`. Installing them needs no checkout and no wheel."""
 

@@ -31,4 +31,4 @@ def test_the_command_installs_beside_the_running_program(tmp_path, monkeypatch, 
     monkeypatch.setattr(sys, "prefix", str(environment))
     monkeypatch.setattr(sys, "executable", "/my env/python")
     monkeypatch.setattr(extras, "find_spec", lambda name: installer != "uv")
-    assert extras.install_command("dask") == f"{command} 'dask[distributed]>=2024.8'"
+    assert extras.install_command("dask") == f"{command} 'dask[distributed]>=2026.1'"
