@@ -22,7 +22,7 @@ from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.system_files import is_system_file
 from paxos_tui.site import parts
 from paxos_tui.site.identity import site_id
-from paxos_tui.site.manual import MANUAL_FOLDER, redirect_for, write_manual
+from paxos_tui.site.manual import MANUAL_FOLDER, write_manual
 from paxos_tui.site.page import complete_page, write_still_picture
 from paxos_tui.site.parts import BuildError
 from paxos_tui.site.wheel import PACKAGE, data_folder, write_wheel
@@ -195,7 +195,7 @@ def _publish(assets: Path, manual: Path, out: Path, identity: str) -> None:
         index.replace(out / page.name)
     for old in out.iterdir():
         if old != folder and re.fullmatch(r"paxos-[0-9a-f]{12}", old.name):
-            _retire(old)
+            shutil.rmtree(old)
 
 
 def _move_files(source: Path, target: Path) -> None:
@@ -203,13 +203,3 @@ def _move_files(source: Path, target: Path) -> None:
     target.mkdir(exist_ok=True)
     for file in source.iterdir():
         file.replace(target / file.name)
-
-
-def _retire(folder: Path) -> None:
-    """Delete an earlier version of the program, but keep links to a manual in it working."""
-    names = [file.name for file in folder.iterdir()]
-    shutil.rmtree(folder)
-    for name in names:
-        if redirect := redirect_for(name):
-            folder.mkdir(exist_ok=True)
-            (folder / name).write_text(redirect, encoding="utf-8")

@@ -60,18 +60,6 @@ def test_an_error_names_the_file_that_has_it_and_not_the_output(tmp_path, monkey
     assert "public" not in error
 
 
-def test_links_to_the_manual_of_0_6_0_lead_to_the_new_one_after_every_publication(tmp_path):
-    (old := tmp_path / "out/paxos-0123456789ab").mkdir(parents=True)
-    for name in ("manual.html", "manual-trace-format.html", "manual.css", "code.zip"):
-        (old / name).touch()
-    for version in "12":
-        publish(tmp_path / "assets", old.parent, version)
-        left = files_in(old)
-        assert set(left) == {"manual.html", "manual-trace-format.html"}
-        assert b'"../paxos-manual/index.html"' in left["manual.html"]
-        assert b'"../paxos-manual/trace-format.html"' in left["manual-trace-format.html"]
-
-
 @pytest.mark.parametrize(
     ("tools", "reason"), [((), "needs Node.js 26 or newer with npm"), (("npm", "node"), "offline")]
 )
