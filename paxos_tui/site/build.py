@@ -81,7 +81,7 @@ def build_site(out: Path, course: Course, report: Callable[[str], None]) -> None
         parts.fetch(work)
         report("Compiling.")
         (assets := work / "assets").mkdir()
-        _pack_python(work, assets)
+        _pack_python(work, assets, course_path)
         _add_page(work, assets, course_path)
         (manual := work / MANUAL_FOLDER).mkdir()
         _add_manual(work, assets, manual)
@@ -103,7 +103,12 @@ def _copy_folder(source: Path, target: Path) -> None:
 
 
 def _copy_course(course: Course, target: Path) -> str:
-    """Copy the lessons and the files that they start from, and no other; return what to read."""
+    """Copy the lessons and the files that they start from, and no other.
+
+    Returns:
+        What the site must read, relative to `target`; "" for the built-in course.
+    """
+    target.mkdir(parents=True)
     if course.is_built_in:
         return ""
     files = [Path(os.path.abspath(lesson.scenario.file)) for lesson in course.lessons]
@@ -120,10 +125,10 @@ def _copy_course(course: Course, target: Path) -> str:
         (copy := target / file.relative_to(root)).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(file, copy)
     read = files[0] if len(course.lessons) == 1 else files[0].parent
-    return (target.name / read.relative_to(root)).as_posix()
+    return read.relative_to(root).as_posix()
 
 
-def _pack_python(work: Path, assets: Path) -> None:
+def _pack_python(work: Path, assets: Path, course_path: str) -> None:
     """Write the standard library and all other Python as bytecode, which starts much faster."""
     shutil.unpack_archive(work / "node_modules/pyodide/python_stdlib.zip", work / "stdlib")
     for name in ("paxos_engine", "paxos_tui"):
@@ -136,7 +141,8 @@ def _pack_python(work: Path, assets: Path) -> None:
         for path in tree.rglob("*.py"):
             if LEFT_OUT.search(path.relative_to(tree).as_posix()):
                 path.unlink()
-    parts.run("compile under Node.js", "node", PACKAGE / "site/compile.cjs", work)
+    purpose = f"build with the site's Python {parts.PYTHON}"
+    parts.run(purpose, "node", PACKAGE / "site/compile.cjs", work, course_path)
     for name, tree in trees.items():
         with zipfile.ZipFile(assets / name, "w") as archive:
             for path in sorted(tree.rglob("*")):

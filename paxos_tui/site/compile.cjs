@@ -1,6 +1,7 @@
 // Compiles the Python of a build with Pyodide's own, so that no second Python is needed.
+// Before that, it loads the course as a visitor will.
 
-const folder = process.argv[2];
+const [folder, course] = process.argv.slice(2);
 const script = `
 from compileall import compile_file
 from pathlib import Path
@@ -14,12 +15,19 @@ for tree in map(Path, ("/build/stdlib", "/build/python")):
 /** @type {typeof import("pyodide")} */
 const { loadPyodide } = require(`${folder}/node_modules/pyodide`);
 
+/** @param {unknown} reason */
+function fail(reason) {
+  console.error(String(reason));
+  process.exit(1);
+}
+
 loadPyodide({ env: { PYTHONNODEBUGRANGES: "1", SOURCE_DATE_EPOCH: "0" } })
   .then((python) => {
     python.mountNodeFS("/build", folder);
+    python.pyimport("sys").path.append("/build/python");
+    python.FS.chdir("/build/python/course"); // so that a message names a file as its author does
+    const mistake = python.pyimport("paxos_tui.site.course_check").first_mistake(course);
+    if (mistake) fail(`${mistake}\nThat Python reads only TOML 1.0, also where yours reads 1.1.`);
     python.runPython(script);
   })
-  .catch((error) => {
-    console.error(String(error));
-    process.exit(1);
-  });
+  .catch(fail);

@@ -1,5 +1,6 @@
 """Building the site, without npm: what it publishes, and what a failure leaves."""
 
+import re
 import shutil
 import stat
 
@@ -7,6 +8,7 @@ import pytest
 
 from paxos_engine.lessons.catalog import read_course
 from paxos_tui.site import build
+from paxos_tui.site.course_check import first_mistake
 from paxos_tui.site.identity import site_id
 from paxos_tui.site.parts import WHEELS
 from tests.layers import ROOT
@@ -94,7 +96,31 @@ def test_a_course_brings_what_its_lessons_start_from_and_nothing_else(tmp_path):
     (course.parent / "s.toml").write_text(EXAMPLE)
     path = build._copy_course(read_course(course), tmp_path / "course")
     assert set(files_in(tmp_path / "course")) == {"s.toml", "week/1.toml", "week/2.toml"}
-    assert [lesson.scenario.id for lesson in read_course(tmp_path / path).lessons] == ["count", "b"]
+    copied = read_course(tmp_path / "course" / path)
+    assert [lesson.scenario.id for lesson in copied.lessons] == ["count", "b"]
+
+
+def test_the_check_of_a_course_names_a_lesson_or_a_start_that_cannot_be_read(tmp_path):
+    (course := tmp_path / "week").mkdir()
+    (course / "1.toml").write_text(EXAMPLE)
+    assert first_mistake(str(course)) == ""
+    (course / "2.toml").write_text("id = {")
+    assert "2.toml:1: not valid TOML" in first_mistake(str(course))
+    (course / "2.toml").replace(tmp_path / "start.toml")
+    (course / "1.toml").write_text(EXAMPLE.replace('"single"', '"../start.toml"'))
+    assert "start.toml:1: not valid TOML" in first_mistake(str(course))
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(shutil.which("npm") is None, reason="there is no npm on the PATH")
+def test_a_lesson_that_only_the_builders_python_reads_is_not_published(tmp_path):
+    (course := tmp_path / "week").mkdir()
+    (course / "mine.toml").write_text(EXAMPLE.replace("goal = {", "goal = {\n"))  # TOML 1.1
+    assert read_course(course).mistakes == ()
+    code, _, error = call("site", str(tmp_path / "out"), str(course))
+    assert code == 2
+    assert re.search(r"(?ms)^mine\.toml:\d+: not valid TOML.*only TOML 1\.0", error)
+    assert not (tmp_path / "out").exists()
 
 
 @pytest.mark.slow

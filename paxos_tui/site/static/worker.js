@@ -97,7 +97,7 @@ async function start() {
   const python = await loadPyodide({ env, createPyodideModule, indexURL, stdin: () => null });
   const extractDir = python.pyimport("site").getsitepackages()[0];
   python.unpackArchive(await (await code).arrayBuffer(), "zip", { extractDir });
-  const course = built.course && `${extractDir}/${built.course}`;
+  const course = built.course && `${extractDir}/course/${built.course}`;
   return {
     python,
     tab: python
