@@ -18,6 +18,7 @@ from textual import events
 from textual.drivers.linux_driver import LinuxDriver
 
 from paxos_tui.console.textual_private.driver import HangupSafeDriver
+from tests.locales import latin1_locale
 from tests.tui.command import PROGRAM
 from tests.tui.terminals import TIMEOUT, Terminal
 from tests.work_budget import one_in
@@ -234,15 +235,12 @@ def test_a_redirected_standard_error_is_named(others, reason, tmp_path) -> None:
     assert reason in errors.read_text()
 
 
-OLD_LOCALE = {"LC_ALL": "C", "PYTHONCOERCECLOCALE": "0", "PYTHONUTF8": "0"}
-
-
 @pytest.mark.slow
-def test_in_a_locale_without_these_signs_the_console_draws_letters_and_quotes_what_is_typed() -> (
-    None
-):
+def test_in_a_locale_without_these_signs_the_console_draws_letters_and_quotes_what_is_typed(
+    tmp_path,
+) -> None:
     command = [*PROGRAM, "play", "S04"]
-    with Terminal(command, size=(120, 36), environment=OLD_LOCALE) as terminal:
+    with Terminal(command, size=(120, 36), environment=latin1_locale(tmp_path)) as terminal:
         terminal.expect("message log", "o---")
         terminal.type("#Zoë ★\r")
         terminal.expect("'Zoë ★' is not an instance")
