@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shlex
+import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import closing
@@ -12,13 +13,15 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import OutcomeUnknown
+from paxos_engine import OutcomeUnknown, Store, connect
 from paxos_engine.typed_text import parse_words
 from paxos_tui.cli import cli
 from paxos_tui.commands.submit import _refuse_dash_for_input, _Session
 from paxos_tui.output import checked_output
 from tests.distributed.commands import mistake, run, run_process
 from tests.distributed.harness import TIMEOUT, LocalCluster
+from tests.locales import latin1_locale
+from tests.tui.command import PROGRAM
 
 FULL = Path("/dev/full")
 needs_full = pytest.mark.skipif(not FULL.exists(), reason="needs a device that is always full")
@@ -77,6 +80,12 @@ def test_content_is_stored_as_given(directory: Path, arguments: str, content: st
         ("get k --raw --json", "no --json"),
         ("-- set k v --timeout 5", "'--timeout' would be stored: put options before --"),
         ("-- set k --value-file f", "'--value-file' would be stored"),
+        ("set M\udcfcller v", r"'M\udcfcller' is not text: write it in UTF-8"),
+        ("'set k caf\udce9'", "is not text"),
+        ("get M\udcfcller --raw", "is not text"),
+        ("keys M\udcfc", "is not text"),
+        ("set M\udcfcller --value-file -", "is not text"),
+        ("\udcff --only-order", "is not text"),
         ("set opt -h", "put -- before the value"),
         ("set opt --help", "put -- before the value"),
         ("set opt 1 --jsno", "'--jsno' looks like an option"),
@@ -86,6 +95,31 @@ def test_words_that_would_be_misread_are_refused(
     directory: Path, arguments: str, reason: str
 ) -> None:
     assert reason in mistake("submit", directory, *shlex.split(arguments))
+
+
+def test_a_path_need_not_be_text(directory: Path, tmp_path: Path) -> None:
+    link, file = tmp_path / "d\udcfcmo", tmp_path / "v\udcfc"
+    link.symlink_to(directory)
+    file.write_text("from a file")
+    assert run("submit", link, "set", "k", "--value-file", file).output == "ok\n"
+
+
+def test_a_word_that_is_not_text_is_not_sent_in_json_too(directory: Path) -> None:
+    result = run("submit", directory, "--json", "get", "\udcfc")
+    assert json.loads(result.stdout)["outcome"] == "not sent"
+
+
+@pytest.mark.slow
+def test_in_a_latin1_locale_the_advice_leads_to_the_right_key(directory: Path, tmp_path) -> None:
+    def submit(**variables):
+        command = [*PROGRAM, "submit", directory, "set", b"J\xfcrgen", "new"]
+        environment = {**os.environ, **latin1_locale(tmp_path), **variables}
+        return subprocess.run(command, env=environment, capture_output=True, check=False)
+
+    refused = submit()
+    assert (refused.returncode, b"PYTHONUTF8=0" in refused.stderr) == (2, True)
+    assert submit(PYTHONUTF8="0").returncode == 0
+    assert json.loads(run("submit", directory, "--json", "keys", "J").stdout) == ["Jürgen"]
 
 
 @pytest.mark.parametrize("arguments", ["-h", "--help", "DIR -h"])
@@ -233,8 +267,22 @@ def test_separate_words_are_stored_exactly(directory: Path, text: str) -> None:
     assert (result.exit_code, json.loads(result.stdout)["result"]) == (0, text)
 
 
-def test_an_argument_that_is_no_utf_8_comes_back_as_the_same_bytes(directory: Path) -> None:
-    run("submit", directory, "set", "latin", os.fsdecode(b"caf\xe9"))
+def store_unchecked(directory: Path, *words: str) -> None:
+    """Store what `submit` of 2.2.0 made of these words, even if they are not text."""
+    with connect(directory, TIMEOUT) as connection:
+        connection.submit(parse_words(words)).result(TIMEOUT)
+
+
+def test_a_store_reaches_a_key_that_was_stored_from_bytes(directory: Path) -> None:
+    key = b"M\xfcller".decode(errors="surrogateescape")
+    store_unchecked(directory, "set", key, "old")
+    with connect(directory, TIMEOUT) as connection:
+        store = Store(connection)
+        assert (store.keys("M"), store.get(key), store.delete(key)) == ([key], "old", True)
+
+
+def test_a_stored_value_that_is_no_utf_8_comes_back_as_the_same_bytes(directory: Path) -> None:
+    store_unchecked(directory, "set", "latin", os.fsdecode(b"caf\xe9"))
     assert run("submit", directory, "get", "latin").stdout_bytes == b"caf\xe9\n"
     assert run("submit", directory, "get", "latin", "--raw").stdout_bytes == b"caf\xe9"
 
@@ -250,7 +298,7 @@ def test_a_value_comes_unchanged_from_a_file_or_standard_input(directory: Path, 
 
 
 def test_raw_output_refuses_a_value_that_has_no_bytes(directory: Path) -> None:
-    run("submit", directory, "set", "half", "\ud800")
+    store_unchecked(directory, "set", "half", "\ud800")
     assert "use --json" in mistake("submit", directory, "get", "half", "--raw")
     assert json.loads(run("submit", directory, "get half", "--json").stdout)["result"] == "\ud800"
 
