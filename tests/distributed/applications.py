@@ -148,6 +148,44 @@ def exit_early():
     futures[0].cancel()
 
 
+def count_in_worker(store):
+    """Return which connection of which process has counted."""
+    store.incr("jobs")
+    submitter = store._cluster._submitter
+    return os.getpid(), vars(submitter).setdefault("mark", os.urandom(8))
+
+
+def use_and_close(connection):
+    with connection:
+        connection.submit("incr jobs")
+
+
+def close_one_of_two(first, second):
+    with first:
+        pass
+    second.submit("incr jobs")  # the worker's exit waits for it
+
+
+def workers():
+    """Hand a connection to the workers of `multiprocessing`, which pickles it."""
+    import multiprocessing
+
+    import paxos_engine
+
+    os.chdir(sys.argv[1])
+    with paxos_engine.connect(".", TIMEOUT) as connection, connect() as other:
+        os.chdir("/")
+        store = paxos_engine.Store(connection)
+        store.delete("jobs")
+        with multiprocessing.Pool(1) as pool:
+            assert len(set(pool.map(count_in_worker, [store] * 20, chunksize=1))) == 1
+            pool.map(use_and_close, [connection] * 3, chunksize=1)
+        process = multiprocessing.Process(target=close_one_of_two, args=(connection, other))
+        process.start()
+        process.join()
+        assert store.get("jobs") == "24"
+
+
 if __name__ == "__main__":
     for step in sys.argv[2:]:
         globals()[step]()

@@ -1,12 +1,15 @@
 """A connection inside a program that forks, runs on gevent, or never closes it."""
 
+import gc
+import pickle
 import subprocess
 import sys
 import threading
 
 import pytest
 
-from paxos_engine import connect
+from paxos_engine import Cluster, ConfigError, Connection, Store, connect
+from paxos_engine.distributed.client import connection as connection_module
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from tests.distributed import applications
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
@@ -33,6 +36,51 @@ def run(cluster, steps):
 @pytest.mark.slow
 def test_a_fork_gets_its_own_connection_and_none_of_the_parents_commands(cluster):
     assert run(cluster, "fork") == (0, FORK_WARNING)
+
+
+@pytest.mark.slow
+def test_a_connection_and_a_store_go_to_worker_processes(cluster):
+    assert run(cluster, "workers") == (0, "")
+
+
+def pickled_elsewhere(connection):
+    """Return a pickle as it would come from another process."""
+    data = pickle.dumps(connection)
+    connection_module._by_identity.clear()
+    return data
+
+
+def test_a_pickle_holds_no_key_and_its_copies_are_one_connection(cluster):
+    with connect(cluster.directory, TIMEOUT) as original:
+        assert pickle.loads(pickle.dumps(original)) is original
+        data = pickled_elsewhere(original)
+    assert cluster.key.secret not in data
+    assert cluster.key.public not in data
+    Store(pickle.loads(data)).set("from", "a copy")
+    gc.collect()
+    with pickle.loads(data) as copy:
+        assert copy._submitter.last_instance > 0
+    with pickle.loads(data) as after_close:
+        assert Store(after_close).get("from") == "a copy"
+
+
+def test_the_copy_of_a_closed_connection_is_closed(cluster):
+    with connect(cluster.directory, TIMEOUT) as original:
+        pass
+    with pytest.raises(RuntimeError, match="closed"):
+        pickle.loads(pickled_elsewhere(original)).subscribe()
+
+
+def test_a_missing_key_fails_the_first_use_and_not_the_unpickling(tmp_path):
+    with Connection(plan_cluster(tmp_path), None) as original:
+        copy = pickle.loads(pickled_elsewhere(original))
+    with pytest.raises(ConfigError, match=r"cluster\.key"):
+        copy.submit("x")
+
+
+def test_a_cluster_says_how_to_share_one():
+    with pytest.raises(TypeError, match=r"paxos-tui up DIR.*connect\(DIR\)"):
+        pickle.dumps(Store(Cluster()))
 
 
 @pytest.mark.slow
