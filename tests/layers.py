@@ -63,6 +63,14 @@ FOLDER_ORDER = {
 }
 """A folder may import only those before it; "" stands for the package's own modules."""
 
+PUBLIC_PACKAGES = {
+    "paxos_engine",
+    "paxos_engine.lab",
+    "paxos_engine.scenarios",
+    "paxos_engine.simulation",
+}
+"""The packages that export the public API."""
+
 TUI_ORDER = (
     "", "activity", "folding", "picture", "timeline", "course", "console", "web", "grade_report",
     "marking", "site", "commands", "cli", "__main__",

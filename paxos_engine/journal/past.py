@@ -159,7 +159,7 @@ class Past:
         with self._lock:
             self._starts.add(starts[0].checkpoint.seq, _ReplayStart(starts))
 
-    def add_state(self, seq: int, state: RunState) -> None:
+    def add_state(self, seq: int, state: "RunState") -> None:  # noqa: UP037 - for `signature`
         """Checkpoint the checker and the network at entry `seq`, for building a `RunCut`."""
         oldest = self.oldest
         with self._lock:
@@ -289,7 +289,7 @@ class Past:
             self._grown, lambda: self.header is not None and self.newest >= seq, MAX_WRITER_LAG
         )
 
-    def state_before(self, seq: int) -> tuple[int, RunState] | None:
+    def state_before(self, seq: int) -> "tuple[int, RunState] | None":  # noqa: UP037
         """Return the last state from `add_state` up to entry `seq`, with its entry's number."""
         with self._lock:
             found = self._states.before(seq)

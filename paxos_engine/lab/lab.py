@@ -85,7 +85,7 @@ class Lab:
     @classmethod
     def from_cluster(
         cls,
-        cluster: Cluster,
+        cluster: "Cluster",  # noqa: UP037 - for `inspect.signature`
         at: int | None = None,
         progress: Progress | None = None,
         wrong_rule: str = "",

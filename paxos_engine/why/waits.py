@@ -106,7 +106,7 @@ def _is_guess(view: ClusterView, cause: Cause) -> bool:
     return False
 
 
-def why_waiting(cluster: Cluster) -> str:
+def why_waiting(cluster: "Cluster") -> str:  # noqa: UP037 - for `inspect.signature`
     """Return a short reason why commands are stalled, or "" if none is found.
 
     This needs no trace, so it knows only the faults and the log sizes. `why_pending` detects more
