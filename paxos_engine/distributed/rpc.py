@@ -13,6 +13,7 @@ from paxos_engine.distributed.address import Address, PortKind
 from paxos_engine.distributed.client_limits import ClientLimit
 from paxos_engine.distributed.control import GetSettings, GetStatus
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.report_codec import encode_report
 from paxos_engine.distributed.spec import ClusterSpec, describe_difference
 from paxos_engine.distributed.transport import (
     MAX_MESSAGE_BYTES,
@@ -162,9 +163,9 @@ class RpcServer:
         settings: dict[str, str] | None = None,
         is_full: bool = False,
     ) -> None:
-        body = msgspec.Raw(msgspec.msgpack.encode(reply))
+        body = msgspec.Raw(encode_report(reply))
         response = Response(caller.request, body, error, settings, is_full, VERSION)
-        data = msgspec.msgpack.encode(response)
+        data = encode_report(response)
         self.socket.send(caller.connection, _MORE_WITHOUT_WAITING)
         self.socket.send(data)
 
