@@ -318,15 +318,17 @@ def test_a_wait_of_two_seconds_is_logged_once(monkeypatch, caplog):
     now = 0.0
     monkeypatch.setattr(endings, "time", SimpleNamespace(monotonic=lambda: now))
     monkeypatch.setattr(endings, "NOTICE_SECONDS", NOTICE_SECONDS)
-    ending = Ending(FOR_EVER)
+    ending = Ending(600)
     ending.begin("the cluster stops", wait=True)
     for _ in range(2):
         ending.submitted += 10
         for _ in ending.waiting():
             now += 0.5
             ending.ended += 1
-    line = "the cluster stops, but still waits for 6 unanswered commands (Ctrl-C gives them up)"
-    assert caplog.messages == [line]
+    assert caplog.messages == [
+        "the cluster stops, but still waits for 6 unanswered commands, until 600 s pass without an"
+        " answer (Ctrl-C gives them up)"
+    ]
 
 
 def test_wait_false_also_ends_the_wait_of_another_thread(silent, caplog):
