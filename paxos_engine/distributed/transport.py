@@ -21,7 +21,10 @@ from paxos_engine.wire.pump import PortInUse
 type Socket = zmq.Socket[bytes]
 
 MAX_MESSAGE_BYTES: Final = 1 << 20
-"""The largest message that a listener accepts. ZeroMQ disconnects whoever sends more."""
+"""The largest message that a listener accepts, including the 33 bytes that CURVE adds.
+
+ZeroMQ disconnects whoever sends more.
+"""
 
 MAX_REPLY_BYTES: Final = 16 << 20
 """The largest message that a caller accepts; a page of the longest results fits."""
@@ -72,7 +75,8 @@ _KEEPALIVE_OPTIONS: Final = {
     zmq.TCP_MAXRT: 4000,  # ignored on macOS
 }
 
-# Free the descriptors of callers that have vanished. Heartbeats would also drop suspended ones.
+# Free the descriptors of callers that have vanished. A suspended caller stays only while TCP's
+# buffers hold its replies: once they are full, `TCP_MAXRT` drops it. Heartbeats would drop all.
 _LISTENER_OPTIONS: Final = {zmq.RCVHWM: MAX_QUEUED, **_KEEPALIVE_OPTIONS}
 
 # Plain integers, because operations on enum flags are slow.
