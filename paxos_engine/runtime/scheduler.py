@@ -10,7 +10,8 @@ from typing import Final
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.assembly.config import ProtocolConfig
-from paxos_engine.roles.leader import FOLLOWING, PaxosLeader
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.runtime.node import RunningNode
 
 MAX_DEFERRAL: Final = 0.005
@@ -68,7 +69,7 @@ class TurnScheduler:
                 acceptors += 1
                 if acceptors > self._acceptors:
                     continue
-            elif isinstance(role, PaxosLeader) and role.state is FOLLOWING:
+            elif isinstance(role, PaxosLeader) and role.state is LeaderState.FOLLOWING:
                 continue
             found.append(node)
         return found

@@ -15,10 +15,9 @@ from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import (
-    CHOSEN,
-    PREPARING,
     AcceptSeen,
     PromiseReceived,
+    ProposalState,
     VoteReceived,
 )
 from paxos_engine.roles.messages import Promise
@@ -90,7 +89,7 @@ def _ends_phase_one(
     for name in names:
         phase.on_promise(name, Promise(number, instance, None, instance, None, True, 0, ()), "")
         proposal.transition(PromiseReceived(name, None))
-    return phase.is_complete and proposal.state is not PREPARING
+    return phase.is_complete and proposal.state is not ProposalState.PREPARING
 
 
 def _ends_phase_two(
@@ -98,7 +97,7 @@ def _ends_phase_two(
 ) -> bool:
     proposal = variant.leader_protocol(instance, number, quorums)
     proposal.transition(AcceptSeen(Command("C1", 1, "X")))
-    return any(proposal.transition(VoteReceived(name)) is CHOSEN for name in names)
+    return any(proposal.transition(VoteReceived(name)) is ProposalState.CHOSEN for name in names)
 
 
 def _size(variant: Variant, acceptors: tuple[str, ...], is_quorum: _IsQuorum) -> int:

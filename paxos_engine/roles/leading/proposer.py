@@ -8,7 +8,7 @@ from typing import Final
 
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.history.log import ReplicatedLog
-from paxos_engine.roles.leader_protocol import PREPARING, PaxosLeaderProtocol
+from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, ProposalState
 from paxos_engine.roles.leading.retransmit import RetransmitTimer
 from paxos_engine.roles.messages import Accept, Accepted, Envelope, HeartbeatReply, Prepare
 from paxos_engine.roles.network.resend import Reason, Transmission
@@ -276,7 +276,7 @@ def send_proposal(
     instance = proposal.instance
     number = proposal.number
     unanswered = [acceptor for acceptor in acceptors if proposal.awaits(acceptor)]
-    if proposal.state is PREPARING:
+    if proposal.state is ProposalState.PREPARING:
         effects.send_all(unanswered, Prepare(number, instance, instance, instance))
     else:
         assert proposal.value is not None, "phase 2 begins with a value"
