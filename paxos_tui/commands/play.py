@@ -19,6 +19,7 @@ from paxos_tui.commands.shared.progress import progress_bar
 from paxos_tui.commands.shared.user_code import code_option, load_code, load_rule, variant_failures
 lazy from paxos_engine.scenarios import Scenario, ScenarioError, shipped_scenario
 lazy from paxos_engine.scenarios.runner import pin_source
+lazy from paxos_tui.commands.reports.ladder import show_scenario
 lazy from paxos_tui.commands.reports.scenarios import (
     find_scenario,
     play_all,
@@ -85,8 +86,6 @@ def play(
             if headless:
                 sys.exit(0 if play_one(scenario, wrong, record) else 1)
             if ladder or mermaid:
-                from paxos_tui.commands.reports.ladder import show_scenario
-
                 plain = bool(console["plain"])
                 sys.exit(show_scenario(scenario, wrong, record, mermaid=mermaid, plain=plain))
         setup = prepare_console(**console, record=record)

@@ -15,6 +15,7 @@ from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import refuse_overwriting
 from paxos_tui.signals import handle_signals
 lazy from paxos_engine import Cluster, PortInUse
+lazy from paxos_engine.storage.datadir import data_files
 lazy from paxos_tui.live_cluster import stop_at_once
 
 
@@ -51,8 +52,6 @@ def make_cluster(config: ClusterConfig) -> Cluster:
     """Create the cluster, or exit with a one-line error."""
     try:
         if config.record and config.data_dir:
-            from paxos_engine.storage.datadir import data_files
-
             nodes = [*config.shape.leader_names, *config.shape.acceptor_names]
             refuse_overwriting(config.record, data_files(config.data_dir, nodes))
         return Cluster(config, runner=_invocation().runner)

@@ -12,6 +12,7 @@ from paxos_engine import ConfigError, StorageError
 from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.options import option_with_default
 lazy from paxos_engine.distributed.address import parse_listen_host
+lazy from paxos_engine.distributed.log_format import printable
 lazy from paxos_engine.distributed.ownership import CLUSTER_PARTS
 lazy from paxos_engine.trace.recording.overwriting import overwritten_input
 
@@ -55,8 +56,6 @@ def one_line_errors(*also: type[Exception]) -> Iterator[None]:
     try:
         yield
     except expected as error:
-        from paxos_engine.distributed.log_format import printable
-
         raise click.ClickException(printable(str(error))) from error
 
 
