@@ -619,6 +619,13 @@ class Violation(Event, frozen=True):
     fields: tuple[tuple[str, str], ...] = ()  # the facts behind `text`, as names and texts
 
 
+class SlowMotion(Event, frozen=True):
+    """The console begins or ends slow motion. Times stay on the cluster's clock."""
+
+    name: ClassVar[str] = "slow_motion"
+    over: bool = False
+
+
 class Entry(Struct, frozen=True, gc=False):
     """An event stamped with its sequence number, the seconds since start, and its node."""
 

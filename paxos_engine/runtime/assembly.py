@@ -42,6 +42,7 @@ from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.trace.decisions import DecisionDetector
 from paxos_engine.trace.recording.recorder import refuse_busy_recording, refuse_other_file
+from paxos_engine.wire.pace import Pace
 
 
 class Assembly:
@@ -50,8 +51,8 @@ class Assembly:
     def __init__(self, config: ClusterConfig, clock: Callable[[], float], runner: Runner) -> None:
         self._config = config
         self._runner = runner
-        began = clock()
-        self.clock: Callable[[], float] = lambda: clock() - began
+        self.pace = Pace(clock)
+        self.clock = self.pace.now
         # Unique client ids: otherwise a reply cached in an earlier run could answer our command.
         run = secrets.token_hex(3) if config.data_dir is not None else ""
         protocol = config.shape
@@ -60,7 +61,7 @@ class Assembly:
         self.quorums = protocol.quorums
         self.waits = WaitGuard()
         self.failures = Failures(protocol, self._fail_waiters, runner)
-        trace_clock = self.failures.guard_clock(clock, began)
+        trace_clock = self.failures.guard_clock(self.pace)
         everyone = [*self.acceptors, *self.leaders, CLIENT]  # leaders get the higher ports
         self.faults = FaultPlan(config.seed, nodes=everyone)
         self.faults.set_profile(config.profile)
@@ -82,7 +83,7 @@ class Assembly:
             undo.callback(self.observers.stop)
             self.trace = self.observers.trace
             self._votes = DecisionDetector(self.quorums.phase2, self.trace.publish)
-            self.faults.on_change = self._faults_changed
+            self._trace_settings()
             self.write_offs = WriteOffs(
                 self.leaders,
                 config.written_off,
@@ -96,8 +97,8 @@ class Assembly:
             self.histories = LeaderLogs(
                 self.leaders, lambda name: self.running[name].role, self.waits.before_wait
             )
-            publish_messages = self.trace.publish if self.observers.traces_messages else None
-            self.pumps = network.pumps(config.coalesce_bytes, publish_messages, self.faults)
+            publish = self.trace.publish if self.observers.traces_messages else None
+            self.pumps = network.pumps(config.coalesce_bytes, publish, self.faults, self.pace)
             self.running: dict[str, RunningNode] = {}
             self.new_disks = NewDisks(self.running, self.disks, self.failures, self.write_offs)
             self.running.update((name, self._new_node(name)) for name in everyone)
@@ -107,7 +108,7 @@ class Assembly:
             self._yield_to_ui()
             self.loops = loops_for(
                 scheduler,
-                self.clock,
+                self.pace,
                 self.ui_priority,
                 shared=not config.has_thread_each,
                 on_disk=config.data_dir is not None,
@@ -146,6 +147,10 @@ class Assembly:
         machine = MachineFactory(self._config.machine, len(self.leaders))
         self.disks.admit_machine(machine)
         return machine
+
+    def _trace_settings(self) -> None:
+        self.faults.on_change = self._faults_changed
+        self.pace.on_switch = partial(self.trace.publish, "cluster")
 
     def _yield_to_ui(self) -> None:
         self.observers.watch.yield_cpu = self.ui_priority.wait
@@ -331,6 +336,7 @@ class Assembly:
             allow_empty=self._config.allow_empty_disk,
             traces_messages=self.observers.traces_messages,
             defers_rewrite=partial(should_defer_rewrite, self._protocol),
+            flights=self.pumps[name].flights,
         )
         running.on_break = self.new_disks.on_break
         return running

@@ -18,6 +18,7 @@ from paxos_engine.runtime.interrupts import send_wake_up
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.ui_priority import UiPriority
+from paxos_engine.wire.pace import POLL_SECONDS, Pace
 
 MAX_SLEEP: Final = 1.0
 """The longest selector wait, in seconds; it bounds the delay after a missed wake-up."""
@@ -72,7 +73,7 @@ class NodeLoop:
         name: the suffix of the thread name.
         nodes: the nodes to run.
         pick: selects which runnable nodes get a turn.
-        clock: the clock of the nodes, in seconds.
+        pace: the clock of the nodes.
         ui_priority: pauses the loop while the UI is busy.
         turn_lock: shared by loops whose turns must not overlap.
         runner: supplies the selector, and the sockets that wake it.
@@ -83,7 +84,7 @@ class NodeLoop:
         name: str,
         nodes: Sequence[RunningNode],
         pick: PickNodes,
-        clock: Callable[[], float],
+        pace: Pace,
         ui_priority: UiPriority,
         turn_lock: TurnLock | None = None,
         runner: Runner = THREADS,
@@ -94,7 +95,8 @@ class NodeLoop:
         self._turn_lock = turn_lock or TurnLock()
         self._nodes = tuple(nodes)
         self._pick = pick
-        self._clock = clock
+        self._pace = pace
+        self._clock = pace.now
         self._stopping = False
         self._woken = False  # a wake-up byte was sent and not yet read
         self._wake_in, self._wake_out = runner.socket_pair()
@@ -220,8 +222,12 @@ class NodeLoop:
             if node.posted:
                 return 0.0
         first = earliest(self._due.values())
-        # A selector does not block if the timeout is negative.
-        return MAX_SLEEP if first is None else min(first - self._clock(), MAX_SLEEP)
+        if first is None:
+            return MAX_SLEEP
+        seconds = first - self._clock()  # a selector does not block if this is negative
+        if self._pace.flight_seconds and seconds > 0:
+            return POLL_SECONDS  # another thread may change the clock's speed at any time
+        return min(seconds, MAX_SLEEP)
 
     def _run_turn(self, node: RunningNode) -> None:
         listened = node.listens
@@ -241,7 +247,7 @@ class NodeLoop:
 
 def loops_for(
     scheduler: TurnScheduler,
-    clock: Callable[[], float],
+    pace: Pace,
     ui_priority: UiPriority,
     *,
     shared: bool,
@@ -255,11 +261,11 @@ def loops_for(
     """
     if shared:
         return [
-            NodeLoop("nodes", scheduler.nodes, scheduler.pick, clock, ui_priority, runner=runner)
+            NodeLoop("nodes", scheduler.nodes, scheduler.pick, pace, ui_priority, runner=runner)
         ]
     turn_lock = None if on_disk else TurnLock()
     return [
-        NodeLoop(node.node.name, [node], pick_all, clock, ui_priority, turn_lock, runner)
+        NodeLoop(node.node.name, [node], pick_all, pace, ui_priority, turn_lock, runner)
         for node in scheduler.nodes
     ]
 

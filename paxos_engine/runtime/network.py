@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.runner import Runner
 from paxos_engine.wire.codec import Codec
+from paxos_engine.wire.pace import Pace
 from paxos_engine.wire.pump import AdversarialMessagePump, bind_ports, receive_capacity
 from paxos_engine.wire.sender import PublishEvent
 
@@ -29,7 +30,7 @@ class UdpNetwork:
         self.capacity = receive_capacity(self._sockets.values())
 
     def pumps(
-        self, coalesce_bytes: int, publish: PublishEvent | None, plan: FaultPlan
+        self, coalesce_bytes: int, publish: PublishEvent | None, plan: FaultPlan, pace: Pace
     ) -> dict[str, AdversarialMessagePump]:
         """Create a pump for each node, with a fresh shared cluster id and MAC key.
 
@@ -37,6 +38,7 @@ class UdpNetwork:
             coalesce_bytes: see `Codec`.
             publish: see `MessagePump`.
             plan: the fault plan that the pumps obey.
+            pace: the cluster's clock.
         """
         cluster = secrets.token_hex(4)
         key = secrets.token_bytes(32)
@@ -44,7 +46,7 @@ class UdpNetwork:
         pumps = {}
         for name, sock in self._sockets.items():
             codec = Codec(cluster, key, coalesce_bytes)
-            pumps[name] = AdversarialMessagePump(name, sock, codec, peers, publish, plan)
+            pumps[name] = AdversarialMessagePump(name, sock, codec, peers, publish, plan, pace)
         return pumps
 
     def close(self) -> None:

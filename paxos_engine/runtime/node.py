@@ -18,6 +18,7 @@ from paxos_engine.roles.history.machine import error_text
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.runtime.log_watch import LogWatch
 from paxos_engine.storage.disk import Disk, LostLog, StorageError
+from paxos_engine.wire.pace import Flights
 
 MAX_PER_TURN: Final = 512
 """The maximum number of messages, or submissions, handled in one turn."""
@@ -75,6 +76,7 @@ class RunningNode:
         allow_empty: see `Node`.
         traces_messages: see `Node`.
         defers_rewrite: see `Node`.
+        flights: the pump's datagrams in slow motion, which travel on while the node is paused.
     """
 
     def __init__(
@@ -92,6 +94,7 @@ class RunningNode:
         allow_empty: bool = False,
         traces_messages: bool = True,
         defers_rewrite: Callable[[Role, Disk], bool] = lambda role, disk: False,
+        flights: Flights | None = None,
     ) -> None:
         self.status: Status = "up"
         self.is_wiped = False  # like `status`, it is set before the loop has made the change
@@ -103,6 +106,7 @@ class RunningNode:
         self._deadline: float | None = None  # of the node, after its last turn
         self._note = note
         self.pump = pump
+        self._flights = flights
         self._clock = clock
         self._admits = admits
         self._after_turn = after_turn
@@ -243,7 +247,8 @@ class RunningNode:
     def next_turn(self, now: float) -> float | None:
         """Return when the next turn is due if no input arrives first, or None."""
         if not self.listens:
-            return now if self._status_changes else self.log_watch.due_at
+            landing = None if self._flights is None else self._flights.deadline
+            return now if self._status_changes else earliest((landing, self.log_watch.due_at))
         up = self.node.status == "up"
         if self._status_changes or self._inbox or (self._actions and up and self._admits()):
             return now
@@ -292,6 +297,8 @@ class RunningNode:
         if self.log_watch.due_at is not None:
             self._watch_log()
         if self.node.status == "paused":
+            if self._flights is not None:
+                self._flights.land(self._clock())
             if self.after_each is not None:
                 self.after_each(self)
             return

@@ -79,6 +79,8 @@ SENTENCES: Final = {
     "silent": "must stop its heartbeats to other leaders|, because too few acceptors answer it",
     "silent over": "sends heartbeats to other leaders again|, because enough acceptors answer it",
     "turns": "records the inputs of the nodes",
+    "slow_motion": "begins slow motion",
+    "slow_motion over": "ends slow motion",
     "heartbeat": "receives a heartbeat from {from_}|, which is primary| under {number}",
     "gap_found": "finds a gap| in instance {instance}",
     "gap_filled": "fills the gap| in instance {instance}| with {outcome}",

@@ -49,13 +49,16 @@ class FaultInjector:
                 return
         self._meet_fate(plan, to, data, ids, now)
 
-    def release(self, plan: FaultPlan, now: float) -> None:
-        """Send the datagrams whose time has come."""
+    def release(self, plan: FaultPlan, now: float, *, obeys_barriers: bool = False) -> None:
+        """Send the datagrams whose time has come; with `obeys_barriers`, not across a new split."""
         if self._uplink.bandwidth:
             self._drain_uplink(plan, now)
         if self._delayed.deadline is not None:
             for datagram in self._delayed.pop_due(now):
-                self._transmit(datagram.to, datagram.data, datagram.ids)
+                if obeys_barriers and (reason := plan.blocked(self._sender.name, datagram.to)):
+                    self._sender.lose(datagram.to, datagram.ids, reason)
+                else:
+                    self._transmit(datagram.to, datagram.data, datagram.ids)
 
     def _drain_uplink(self, plan: FaultPlan, now: float) -> None:
         """Pass on what has left the uplink by `now`, and follow a change of the bandwidth."""

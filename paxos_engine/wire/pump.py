@@ -8,15 +8,17 @@ running cluster always uses that one, so that faults can be switched on at any t
 
 import socket
 import sys
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
+from paxos_engine.roles.effects import Outgoing, earliest
 from paxos_engine.roles.events import Overflowed, Refused
-from paxos_engine.roles.messages import Envelope
+from paxos_engine.roles.messages import Envelope, Heartbeat, HeartbeatReply
 from paxos_engine.wire.codec import MAX_DATAGRAM, Codec, payload_of
 from paxos_engine.wire.fields import WireError
 from paxos_engine.wire.fragments import FRAGMENT_MARKER, Address, Reassembler, split_datagram
 from paxos_engine.wire.injector import FaultInjector
+from paxos_engine.wire.pace import Flights, Pace
 from paxos_engine.wire.sender import PublishEvent, Sender
 
 if TYPE_CHECKING:
@@ -252,6 +254,8 @@ class AdversarialMessagePump(MessagePump):
         peers: the address of every node.
         publish: see `MessagePump`.
         plan: decides what happens to each datagram, and may change at any time.
+        pace: the cluster's clock. In slow motion a datagram meets its fate at the end of its
+            flight, so that a fault also hits what is on its way.
     """
 
     def __init__(
@@ -262,20 +266,41 @@ class AdversarialMessagePump(MessagePump):
         peers: Mapping[str, Address],
         publish: PublishEvent | None,
         plan: FaultPlan,
+        pace: Pace,
     ) -> None:
         super().__init__(name, sock, codec, peers, publish)
         self.plan = plan
+        self.flights = Flights(pace, self._inject)
+        self._pace = pace
         self._injector = FaultInjector(self, self._transmit)
 
     @property
     def deadline(self) -> float | None:
         """When the next delayed datagram is due."""
-        return self._injector.deadline
+        if self.flights.deadline is None:
+            return self._injector.deadline
+        return earliest((self.flights.deadline, self._injector.deadline))
+
+    def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
+        """Send the messages for each peer. A slow clock crawls for all but heartbeats."""
+        if self._pace.flight_seconds:
+            kinds = {type(outgoing.message) for batch in batches.values() for outgoing in batch}
+            if kinds - {Heartbeat, HeartbeatReply}:
+                self._pace.crawl()
+        Sender.send(self, batches, now)
 
     def tick(self, now: float) -> None:
         """Send the delayed datagrams that are due, and report what the kernel has dropped."""
-        self._injector.release(self.plan, now)
+        if self.flights.deadline is not None:
+            self.flights.land(now)
+        self._injector.release(self.plan, now, obeys_barriers=self._pace.flight_seconds > 0)
         super().tick(now)
 
     def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
+        if self._pace.flight_seconds or self.flights.deadline is not None:
+            self.flights.add(to, data, ids)
+        else:
+            self._injector.send(self.plan, to, data, ids, now)
+
+    def _inject(self, to: str, data: bytes, ids: range, now: float) -> None:
         self._injector.send(self.plan, to, data, ids, now)

@@ -254,7 +254,9 @@ HARMLESS: dict[str, dict[str, str]] = {
 """Event or message -> field -> why a change of it alone cannot make a run unsafe."""
 
 HARMLESS_SUBJECTS = {
-    DISPLAY: "chosen, gap_found, gap_filled, catch_up, waiting, session, turns, violation",
+    DISPLAY: (
+        "chosen, gap_found, gap_filled, catch_up, waiting, session, turns, violation, slow_motion"
+    ),
     PROGRESS: (
         "timer, retried, suspected, yielded, silent, heartbeat, promise_dropped,"
         " sent heartbeat-reply, sent pre-vote, sent pre-vote-reply, sent redirect,"

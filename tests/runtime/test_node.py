@@ -21,6 +21,7 @@ from paxos_engine.runtime.loop import NodeLoop, TurnLock, pick_all
 from paxos_engine.runtime.node import MAX_TURN_SECONDS, RunningNode
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.storage.memory import MemoryDisk
+from paxos_engine.wire.pace import Pace
 
 WAIT_TIMEOUT = 10.0
 
@@ -80,7 +81,7 @@ class PostsDuringRestart:
 def running(*wrappers: PostsDuringRestart) -> Iterator[None]:
     """Have one loop serve these nodes."""
     nodes = [wrapper.node for wrapper in wrappers]
-    loop = NodeLoop("nodes", nodes, pick_all, lambda: 0.0, UiPriority())
+    loop = NodeLoop("nodes", nodes, pick_all, Pace(lambda: 0.0), UiPriority())
     loop.start()
     try:
         yield
@@ -94,7 +95,7 @@ def running_with_turn_lock(*wrappers: PostsDuringRestart) -> Iterator[None]:
     """Run one loop per node, with a shared `TurnLock`."""
     turns = TurnLock()
     loops = [
-        NodeLoop("node", [wrapper.node], pick_all, lambda: 0.0, UiPriority(), turns)
+        NodeLoop("node", [wrapper.node], pick_all, Pace(lambda: 0.0), UiPriority(), turns)
         for wrapper in wrappers
     ]
     for loop in loops:

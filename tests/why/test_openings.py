@@ -213,6 +213,7 @@ UNSIMULATED = (
     ev.SentOwn("m1", "L2", "gossip"),
     ev.Skipped(5),
     ev.TurnsTaken(b""),
+    ev.SlowMotion(),
     ev.Violation("at most one value is chosen", ()),
 )
 

@@ -9,6 +9,7 @@ from paxos_engine.roles.events import Event
 from paxos_engine.roles.messages import Envelope, Heartbeat, Message
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.wire.codec import Codec
+from paxos_engine.wire.pace import Pace
 from paxos_engine.wire.pump import AdversarialMessagePump, MessagePump, bind_ports
 
 NUMBER = ProposalNumber(1, 1)
@@ -30,7 +31,7 @@ class Net:
         for name, sock in self.sockets.items():
             common = (name, sock, self.codec, peers, None if silent else self.publish)
             if adversarial:
-                self.pumps[name] = AdversarialMessagePump(*common, self.plan)
+                self.pumps[name] = AdversarialMessagePump(*common, self.plan, Pace(lambda: 0.0))
             else:
                 self.pumps[name] = MessagePump(*common)
 
