@@ -31,6 +31,7 @@ class RowTable:
         self.fault_state = FaultState()
         self.totals = Totals()
         self.merges_rows = True
+        self.is_slow = False  # in slow motion, each round is watched in a row of its own
         self.has_adversary = False
         self.is_single: bool | None = None  # the textbook case; None before the first phase 1
 
@@ -57,6 +58,7 @@ class RowTable:
         self.fault_state = source.fault_state
         self.totals = copy(source.totals)
         self.merges_rows = source.merges_rows
+        self.is_slow = source.is_slow
         self.has_adversary = source.has_adversary
         self.is_single = source.is_single
 
@@ -70,6 +72,11 @@ class RowTable:
         self.header = event
         # Scenarios run on a fast virtual clock, but each of their messages must be visible.
         self.merges_rows = not event.is_scripted
+
+    def on_slow_motion(self, entry: ev.Entry, event: ev.SlowMotion) -> None:
+        """Note whether the cluster runs in slow motion."""
+        self.is_slow = not event.over
+        self.version += 1
 
     def add(self, row: Row) -> Row:
         """Append a row, evict the oldest if there are too many, and return the new one."""

@@ -216,11 +216,18 @@ _TIME: Final = (
     Action(
         "time.interest", "less_than_sign", "previous", "Go to the previous notable event", (-1,)
     ),
-    Action("time.play", "space", "play or pause", "Pause, or play from here"),
+    Action(
+        "time.play",
+        "space",
+        "play or pause",
+        "Pause, or play from here; in slow motion, stop or go on",
+    ),
     Action("time.step", "full_stop,right", "event forward", "Go one event forward", (1,)),
     Action("time.step", "comma,left", "event back", "Go one event back", (-1,)),
-    Action("time.speed", "plus,equals_sign", "faster", "Play faster", (1,)),
-    Action("time.speed", "minus", "slower", "Play slower", (-1,)),
+    Action("time.speed", "plus,equals_sign", "faster", "Play faster, or leave slow motion", (1,)),
+    Action(
+        "time.speed", "minus", "slower", "Play slower; in a cluster's present, slow motion", (-1,)
+    ),
     Action("time.now", "end", "now", "Go to the present, or to the end of a recording"),
     Action("time.start", "home", "start", "Go to the start"),
     Action(

@@ -487,11 +487,13 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         state = (
             view_fingerprint(self.timeline.view),
             cursor_seq,
+            self.timeline.slow_now,
             notes,
             self.dialogs.status_message,
         )
         is_covered = self.screen is not self.main
-        is_live = self.timeline.is_live and not self.timeline.player.playing
+        is_animated = self.timeline.player.playing or self.timeline.slow_now is not None
+        is_live = self.timeline.is_live and not is_animated
         step = heartbeat_step(self.timeline.view)
         last_step = self._heartbeat_step
         self._heartbeat_step = step

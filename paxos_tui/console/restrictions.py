@@ -29,6 +29,7 @@ _UNAVAILABLE: Final = {
 
 _ATTACHED_HELP: Final = {
     "nodes.crash": "Kill the process of the selected node with SIGKILL",
+    "time.speed": "Change the speed of the playback; an attached cluster cannot be slowed",
     "look.quit": "Quit and leave the cluster running; ctrl+q does the same",
 }
 

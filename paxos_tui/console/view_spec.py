@@ -126,6 +126,7 @@ def _run_spec(timeline: Timeline) -> ViewSpec:
     if timeline.is_attached:
         reasons = ((action, refusal(timeline, action.name, action.args)) for action in ACTIONS)
         omitted |= {action.key_label for action, why in reasons if why not in ("", FOREIGN_FAULTS)}
+        omitted.add("-")  # it cannot be slowed
     is_used = view.pending or view.answered or view.unknown or view.highest_instance
     is_small = len(timeline.header.leaders) + len(timeline.header.acceptors) <= MAX_NODES_WITH_VOTES
     has_votes = narrated is not None and narrated.scenario.about == "votes" and is_small

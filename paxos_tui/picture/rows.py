@@ -20,6 +20,7 @@ from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, FaultState, Row, RowMessage
 from paxos_engine.ladder.short_labels import short_labels
 from paxos_engine.roles.events import BecamePrimary, Suspected
+from paxos_engine.wire.pace import FLIGHT
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
@@ -64,8 +65,12 @@ def draw(
     at: int = NOW,
     glyphs: Glyphs = GLYPHS,
     trouble: Trouble = NO_TROUBLE,
+    slow_now: float | None = None,
 ) -> list[Part]:
-    """Render `row` as it was after event `at`. A fault is loud if it is a part of `trouble`."""
+    """Render `row` as it was after event `at`. A fault is loud if it is a part of `trouble`.
+
+    In slow motion, each message in flight is drawn where it is at the time `slow_now`.
+    """
     paint = _paint(row)
     if row.what == "violation" or trouble.began_with(row):
         paint = "down" if row.goes_down else "fault"
@@ -78,7 +83,7 @@ def draw(
         for x in range(first - 1, last + 2):
             canvas.put(x, glyphs.across, "fault" if paint == "fault" else "dim")
     elif row.is_round:
-        _messages(canvas, row, at, columns, glyphs)
+        _messages(canvas, row, at, columns, glyphs, slow_now)
     elif row.node in columns.positions:
         mark = glyphs.leads if row.event is BecamePrimary else glyphs.other
         styled_glyph = (glyphs.fails, paint) if row.goes_down else (mark, "primary")
@@ -137,12 +142,17 @@ def _draw_full_width(row: Row, columns: Columns, paint: str) -> list[Part]:
 
 
 def draw_message(
-    row: Row, message: RowMessage, columns: Columns, at: int = NOW, glyphs: Glyphs = GLYPHS
+    row: Row,
+    message: RowMessage,
+    columns: Columns,
+    at: int = NOW,
+    glyphs: Glyphs = GLYPHS,
+    slow_now: float | None = None,
 ) -> list[Part]:
     """Render one message of an expanded row on its own line."""
     canvas = Canvas(columns.label_x)
     draw_lifelines(canvas, row.setting, columns, glyphs)
-    _messages(canvas, replace(row, messages=[message]), at, columns, glyphs)
+    _messages(canvas, replace(row, messages=[message]), at, columns, glyphs, slow_now)
     if message.fate_at(at):
         draw_time(canvas, message.ended, columns)
     label = message_label(message, at, single=row.single)
@@ -281,15 +291,44 @@ def _drawn_fate(message: RowMessage, at: int) -> str:
     return "late" if message.arrives_later(at) else message.fate_at(at)
 
 
-def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyphs) -> None:
+def _reach(message: RowMessage, columns: Columns, slow_now: float | None) -> int:
+    """Return the position just ahead of a message: its receiver's, unless it is seen to travel."""
+    start = columns.positions[message.sender]
+    end = columns.positions[message.to]
+    if slow_now is None or message.fate:
+        return end
+    step = 1 if end > start else -1
+    way = [x for x in range(start, end, step) if x not in columns.positions.values()]
+    passed = int(len(way) * max(0.0, slow_now - message.t) / FLIGHT)
+    return way[passed] + step if passed < len(way) else end
+
+
+def _links(
+    row: Row, at: int, columns: Columns, slow_now: float | None
+) -> list[tuple[int, int, str]]:
+    """Return the start, the end and the fate of each arrow in a row."""
+    positions = columns.positions
+    messages = [it for it in shown_messages(row, at) if {it.sender, it.to} <= positions.keys()]
+    if slow_now is not None and row.kind == "accepted" and row.number is not None:
+        # A vote in flight gets one head, that for the proposer, or the heads would fill the row.
+        proposer = row.number.leader
+        voters = {it.sender for it in messages if it.to == proposer and not it.fate}
+        messages = [
+            it for it in messages if it.fate or it.to == proposer or it.sender not in voters
+        ]
+    return [
+        (positions[message.sender], _reach(message, columns, slow_now), _drawn_fate(message, at))
+        for message in messages
+    ]
+
+
+def _messages(
+    canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyphs, slow_now: float | None
+) -> None:
     """Draw each link once. Only what a node sends or receives in this row touches its column."""
     positions = columns.positions
     paint = _paint(row)
-    links = [
-        (positions[message.sender], positions[message.to], _drawn_fate(message, at))
-        for message in shown_messages(row, at)
-        if message.sender in positions and message.to in positions
-    ]
+    links = _links(row, at, columns, slow_now)
     crossed: set[int] = set()
     for start, end, _ in links:
         crossed.update(range(min(start, end) + 1, max(start, end)))

@@ -8,6 +8,7 @@ from typing import Final
 from paxos_engine import Ladder
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles.events import BecamePrimary
+from paxos_engine.wire.pace import Pace
 from paxos_tui.folding.fold import Fold, IncidentFold, RowOrFold
 from paxos_tui.folding.lines import SEQ, row_at
 from paxos_tui.folding.log import FoldedLog
@@ -29,6 +30,7 @@ class TimelineLog:
         self.cleared_seq = 0  # rows up to this event are hidden
         self.startup_seq = 0  # a lesson leaves out the rows up to this event
         self.shows_elections = True
+        self.pace: Pace | None = None  # of a live cluster
         self.expanded_rows: set[int] = set()  # the `seq` of each row that lists its messages
         self._cursor = cursor
         self._is_live = is_live
@@ -110,6 +112,8 @@ class TimelineLog:
     @property
     def is_folded(self) -> bool:
         """Whether the run has had a load, an adversary or a staged gap, and is not scripted."""
+        if self.pace is not None and self.pace.flight_seconds:
+            return False  # in slow motion, every row can be read
         index = self._cursor.index
         has_adversary = index.outline.has_adversary and not self._is_simulated
         commands = index.milestones.commands

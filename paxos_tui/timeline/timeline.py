@@ -23,6 +23,7 @@ from paxos_engine.progress import unfinished_percent
 from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE, RuleSet
 from paxos_engine.roles.events import Skipped
 from paxos_engine.trace.wording import counted
+from paxos_engine.wire.pace import Pace
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.folding.notable_commands import NotableCommands
 from paxos_tui.live_cluster import ObservedCluster
@@ -68,6 +69,7 @@ class Timeline:
     is_single = False  # the textbook case: one instance, and no clients or elections
     rules: RuleSet = RIGHT_RULES  # as the user has chosen them; see also `rules_played`
     narrated: NarratedScenario | None = None
+    pace: Pace | None = None  # only a cluster in this process can be slowed
     origin: Past | TraceFile | Scenario | None = None  # the run that a lab continues
     variant: RuleSet | None = None  # the user's file, which such a lab may run
 
@@ -159,6 +161,21 @@ class Timeline:
     def follows(self) -> bool:
         """Whether the cursor follows the newest event."""
         return self.cursor.follows
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether the run is a live cluster in slow motion, wherever the cursor is."""
+        return self.pace is not None and self.pace.flight_seconds > 0
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether the user has stopped that cluster."""
+        return self.pace is not None and self.pace.is_stopped
+
+    @property
+    def slow_now(self) -> float | None:
+        """The cluster's time, if the screen shows the present in slow motion."""
+        return self.view.now if self.is_slow and self.follows else None
 
     @property
     def is_flowing(self) -> bool:
@@ -484,6 +501,14 @@ class LiveTimeline(Timeline):
         self._local_cluster = cluster if isinstance(cluster, Cluster) else None
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past
+        if self._local_cluster is not None:
+            self.pace = self._local_cluster._parts.pace  # noqa: SLF001 - no public name
+            self.log.pace = self.pace
+
+    @property
+    def advice(self) -> str:
+        """How to let a stopped cluster go on, if its present is on the screen."""
+        return "Stopped: space goes on." if self.is_stopped and self.follows else ""
 
     @property
     def lag(self) -> float:

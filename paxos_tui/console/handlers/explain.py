@@ -259,7 +259,10 @@ class ExplainHandler(Handler):
         wait = follow_wait(explanation, self.timeline.view) if self.timeline.is_live else None
 
         def advice() -> str:
-            return self._advice((wait.explanation if wait else explanation).remedy)
+            keys = self._advice((wait.explanation if wait else explanation).remedy)
+            if wait and not wait.is_over and self.timeline.is_stopped and self.timeline.follows:
+                return f"{keys} The cluster is stopped: space lets it go on.".lstrip()
+            return keys
 
         pane = headings or self.main.active
         self.main.explain(explanation, more, advice, pane, wait, explain_selected)

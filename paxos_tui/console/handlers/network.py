@@ -113,6 +113,7 @@ class NetworkHandler(ClusterHandler):
         # Under a load that saturates the cluster, the two commands of the gap would find no room.
         self._making_gap = True
         self._submit.is_held = True
+        self.seek.slow_motion.is_barred = True
         self.main.run_worker(self._make_gap(found=outcome == "found"))
 
     async def _make_gap(self, *, found: bool) -> None:
@@ -130,6 +131,8 @@ class NetworkHandler(ClusterHandler):
             self.viewer.home.notable_commands.staged = STAGED_VALUES
             self.show_present()
             self.dialogs.show_guide(describe)
+            if self.seek.slow_motion.end():
+                self.dialogs.show_status("The cluster is back at full speed, to make a gap.")
             filled, seq = await make_gap(self.local_cluster, found=found)
         except GapError as error:
             self.dialogs.warn(sentence(error))
@@ -140,6 +143,7 @@ class NetworkHandler(ClusterHandler):
         finally:
             self._making_gap = False
             self._submit.is_held = False
+            self.seek.slow_motion.is_barred = False
 
     def _stop_at_gap(self, filled: GapFilled, seq: int) -> None:
         if not self.viewer.is_home:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine import Entry
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.reading import Reading
+from paxos_tui.console.handlers.slow_motion import SlowMotion
 from paxos_tui.console.widgets.instances import InstanceTable
 from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
@@ -48,6 +49,7 @@ class SeekHandler(Handler):
     def __init__(self, ui: Ui) -> None:
         super().__init__(ui)
         self.reading = Reading(ui)
+        self.slow_motion = SlowMotion(ui)
         self._slice_scheduled = False  # the next slice of work is already scheduled
         self._violation_pending = False  # show the violation when the cursor reaches it
         self._violation_shown = False  # playback started after the violation
@@ -127,10 +129,12 @@ class SeekHandler(Handler):
             self.main.follow()
 
     def play(self) -> None:
-        """Pause, or play from the cursor."""
+        """Pause, or play from the cursor. In slow motion, stop the present or let it go on."""
         timeline = self.timeline
         timeline.is_opening = False
-        if timeline.follows:
+        if timeline.follows and timeline.is_slow:
+            self.slow_motion.toggle_stop()
+        elif timeline.follows:
             timeline.stop_following()
         elif timeline.is_now and not timeline.is_growing:
             self.dialogs.warn("This is the end. Press home to go back to the start.")
@@ -142,14 +146,15 @@ class SeekHandler(Handler):
         self._seek_and_paint(WORK_SECONDS)
 
     def speed(self, steps: int) -> None:
-        """Play faster or slower."""
+        """Play faster or slower. In the present, change the speed of a live cluster."""
+        if self.timeline.follows and self.timeline.is_live:
+            self.slow_motion.change_speed(steps)
+            return
         player = self.timeline.player
         player.change_speed(steps)
         speed = f"{player.speed:g}x speed"
         if self.timeline.follows:
-            self.dialogs.show_status(
-                f"The present runs in real time. The past will play at {speed}."
-            )
+            self.dialogs.show_status(f"The past will play at {speed}.")
         elif player.playing:
             self.dialogs.show_status(f"Playing at {speed}.")
         else:
@@ -220,6 +225,7 @@ class SeekHandler(Handler):
         end = self.clock() + WORK_SECONDS
         timeline.play(elapsed, lambda: self.clock() > end)
         has_ended = was_playing and not timeline.player.playing
+        self.slow_motion.rejoin()
         if has_ended and timeline.verdict.violation is not None and not self._violation_shown:
             self.show_violation()
         if not self._reach_shown and (reach := timeline.describe_reach()):

@@ -87,7 +87,7 @@ class LadderPane(Drawn, can_focus=True):
         versions = (timeline.latest_ladder.version, timeline.view.incidents.version)
         at = row_at(ladder.rows, log.seq)
         trouble = Trouble.of(timeline.view, ladder.rows[at].setting if at >= 0 else FaultState())
-        key = (ladder, ladder.version, versions, display_key, trouble)
+        key = (ladder, ladder.version, versions, display_key, trouble, timeline.slow_now)
         if key == self._painted_key:
             return  # the common case: heartbeats add no rows
         self._painted_key = key
@@ -124,6 +124,7 @@ class LadderPane(Drawn, can_focus=True):
         painter.revealed_seq = timeline.revealed_seq
         painter.opened = log.opened
         painter.trouble = trouble
+        painter.slow_now = timeline.slow_now
         if log.is_folded and not log.filter_text:
             painter.is_quiet = lambda row: log.is_load(row) and not log.opened
             if timeline.is_flowing:
@@ -184,7 +185,8 @@ class LadderPane(Drawn, can_focus=True):
             if isinstance(row, Fold):
                 lines += painter.row(row)
                 continue
-            state = (row.what, row.why, row.state, painter.trouble.began_with(row))
+            moving = painter.slow_now if painter.slow_now and row.has_flight else None
+            state = (row.what, row.why, row.state, painter.trouble.began_with(row), moving)
             known = before.get(row.seq)
             # Another branch of a lab has other rows with the same `seq`.
             if known is None or known.row is not row or known.state != state:

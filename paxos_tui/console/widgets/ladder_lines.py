@@ -29,6 +29,7 @@ class RowRenderer:
     revealed_seq = NOW  # later rows are drawn as of this `seq`
     opened: Sequence[Fold] = ()  # their rows get a bar in the margin
     trouble = NO_TROUBLE  # at the cursor
+    slow_now: float | None = None  # the time, if messages are drawn on their way
 
     def __init__(
         self,
@@ -59,7 +60,9 @@ class RowRenderer:
         if isinstance(row, Row) and row.seq in self._expanded:
             messages = list(row.until(self.seq))
             for message in messages[: self._max_messages]:
-                message_parts = draw_message(row, message, self.columns, self.seq, self._glyphs)
+                message_parts = draw_message(
+                    row, message, self.columns, self.seq, self._glyphs, self.slow_now
+                )
                 yield LadderLine(row.seq, tuple(message_parts))
             if len(messages) > self._max_messages:
                 more = counted(len(messages) - self._max_messages, "further message")
@@ -71,7 +74,9 @@ class RowRenderer:
         if isinstance(row, Fold):
             first, *parts = draw_fold(row, self.columns, self._glyphs, self.trouble)
         else:
-            first, *parts = draw(row, self.columns, self._acceptors, at, self._glyphs, self.trouble)
+            first, *parts = draw(
+                row, self.columns, self._acceptors, at, self._glyphs, self.trouble, self.slow_now
+            )
         if any(fold.covers(row.seq) for fold in self.opened):
             first = Part(self._glyphs.alive + first.text[1:], first.paint)
         return [first, *parts]

@@ -59,6 +59,11 @@ class TopLine(Line):
         elif timeline.is_live and not timeline.is_now:
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))
             hints.append(Part("End returns to the present", "dim"))
+        if timeline.is_slow:
+            signals.append(_slow_motion(timeline))  # of all signals, it gives way last
+        if timeline.slow_now is not None:
+            space = "goes on" if timeline.is_stopped else "stops"
+            hints.append(Part(f"space {space}  + faster", "dim"))
         if timeline.rules.is_user_code:
             signals.append(Part(" YOUR CODE ", "doubt"))
         elif timeline.rules.is_variant or (
@@ -121,6 +126,12 @@ def title_and_verdict(title: str, verdict: SafetyVerdict, width: int) -> tuple[P
     badge = Part(Quoted(f" {label} "), paint)
     room = width - width_of([badge]) - 1
     return Part(Quoted(title if cell_len(title) <= room else fit(title, room)), "title"), badge
+
+
+def _slow_motion(timeline: Timeline) -> Part:
+    state = "STOPPED" if timeline.is_stopped else "SLOW MOTION"
+    clock = "" if timeline.slow_now is None else f" {timeline.slow_now:.3f} s"
+    return Part(f" {state}{clock} ", "doubt")
 
 
 def _lab_position(lab: LabTimeline) -> Part:

@@ -120,7 +120,8 @@ def _status(timeline: Timeline, spec: ViewSpec, notes: Sequence[str], width: int
     )
     redundant = [leading]
     if timeline.is_live and not timeline.is_now:
-        past = Part("This is the past; the cluster keeps running.", "doubt")
+        state = "is stopped" if timeline.is_stopped else "keeps running"
+        past = Part(f"This is the past; the cluster {state}.", "doubt")
         redundant = [past, leading]
     if spec.has_one_instance:
         redundant = []

@@ -10,7 +10,7 @@ from paxos_tui.picture.parts import Part
 OFFERS: Final = (
     "C is a client, L a leader that proposes, and A an acceptor that votes.",
     "Press {s} to submit a value, {1} to fail A1, and {a} for a hostile network.",
-    "Press {U} for the course: learn Paxos through puzzles.",
+    "Press {-} for slow motion, {U} for the course: learn Paxos through puzzles.",
     "Press {w} for a steady load, {@} for what each node knows, {O} for the lab.",
 )
 """The hints, with their keys in braces."""

@@ -226,10 +226,7 @@ async def test_a_speed_key_claims_no_playback_while_paused_or_in_the_present() -
         assert console.last_message() == "Paused. Space will play at 0.5x speed."
         console.app.timeline.cursor.follow()
         await console.press("minus")
-        assert (
-            console.last_message()
-            == "The present runs in real time. The past will play at 0.25x speed."
-        )
+        assert console.last_message() == "The past will play at 0.25x speed."
 
 
 @pytest.mark.slow

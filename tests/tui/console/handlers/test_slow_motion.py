@@ -1,0 +1,291 @@
+"""In the present, `-` slows the real cluster, and every word on the screen stays true."""
+
+import asyncio
+import random
+import re
+from contextlib import asynccontextmanager
+
+import pytest
+
+from paxos_engine import ClusterConfig, Ladder, LinkFaults, read_trace
+from paxos_engine.ladder.labels import row_label
+from paxos_engine.roles.events import Delayed, Delivered, Lost
+from paxos_tui.web.buttons import button_bar
+from paxos_tui.web.protocol import MAX_BUTTONS
+from tests.tui.driving import open_console
+from tests.virtual_time import current_runner
+
+UNTRUE = re.compile(r"\blate\b|later|waited|again|ADVERSARY|outage")
+
+
+@asynccontextmanager
+async def slow_console(**config):
+    """Open a console in slow motion. Its client has a session, and the next instance is #3."""
+    async with open_console((80, 24), ClusterConfig(past_bytes=1 << 24, **config)) as console:
+        await console.submit("set a 0")
+        await console.wait_for_answers(1)
+        await console.press("minus")
+        yield console
+
+
+def row_with(console, label):
+    return next((line for line in console.ladder() if label in line), "")
+
+
+def is_flying(console, label):
+    return bool(re.search("[▷◁]", row_with(console, label)))
+
+
+async def submit_until_flying(console, label):
+    await console.submit("set x 1")
+    await console.until(lambda: is_flying(console, label))
+
+
+def labels(ladder):
+    return [" ".join(part.text for part in row_label(row, 5)) for row in ladder.rows]
+
+
+def real_time():
+    return asyncio.get_running_loop().time()
+
+
+@pytest.mark.parametrize(
+    ("keys", "seconds"),
+    [
+        ((), 1),
+        pytest.param(("minus",), 2, marks=pytest.mark.slow),
+        pytest.param(("minus",) * 3, 4, marks=pytest.mark.slow),
+    ],
+)
+async def test_a_message_is_seen_to_travel_for_a_millisecond_of_the_cluster(keys, seconds):
+    async with slow_console() as console:
+        await console.press(*keys)
+        assert f"travels for {seconds} s. Only + and G lead back" in console.status()
+        await submit_until_flying(console, "reply #3")
+        began = real_time()
+        heads = []
+        while is_flying(console, "reply #3"):
+            heads.append(row_with(console, "reply #3").index("◁"))
+            await console.next_frame()
+        assert real_time() - began == pytest.approx(seconds, abs=0.25)
+        assert heads == sorted(heads, reverse=True)
+        assert len(set(heads)) >= 6
+        (reply,) = console.app.timeline.latest_ladder.rows[-1].messages
+        assert reply.ended - reply.t == pytest.approx(0.001, abs=0.0001)
+        assert f"SLOW MOTION {console.view.now:.3f} s" in console.top()
+        assert not UNTRUE.search(console.screen())
+
+
+async def test_plus_leads_back_to_full_speed_where_space_freezes_only_the_view():
+    async with slow_console() as console:
+        await submit_until_flying(console, "accept #3")
+        await console.press("minus", "space", "plus")
+        assert "STOPPED" in console.top()
+        await console.press("plus")
+        assert not re.search("STOPPED|SLOW", console.top())
+        assert console.cluster.unanswered == 0
+        await console.press("plus")
+        assert console.last_message() == "The cluster runs at full speed."
+        await console.press("space")
+        before = console.cluster.now
+        await asyncio.sleep(1)
+        assert console.cluster.now == pytest.approx(before + 1, abs=0.01)
+        assert "AGO" in console.top()
+
+
+async def test_space_stops_the_cluster_and_a_fault_acts_at_once():
+    async with slow_console() as console:
+        await submit_until_flying(console, "accept #3")
+        await console.press("space")
+        before = (console.cluster.now, console.ladder())
+        await asyncio.sleep(3)
+        assert (console.cluster.now, console.ladder()) == before
+        assert "Stopped: space goes on." in console.status()
+        await console.press("1", "p")
+        assert row_with(console, "A1 fails")
+        await console.press("space")
+        await console.until(lambda: row_with(console, "accepted #3"))
+        assert row_with(console, "accept #3").count("✗") == 1
+        assert row_with(console, "accept #3").count("▶") == 4  # although their sender has failed
+
+
+async def test_what_a_paused_node_has_sent_arrives():
+    async with slow_console() as console:
+        await submit_until_flying(console, "accept #3")
+        console.cluster.pause("L2")
+        await asyncio.sleep(1.5)
+        assert row_with(console, "accept #3").count("▶") == 5
+
+
+@pytest.mark.parametrize("is_slow", [False, True])
+async def test_a_new_split_stops_a_delayed_message_only_in_slow_motion(is_slow):
+    async with slow_console() as console:
+        await console.press(*(() if is_slow else ("plus",)))
+        cluster = console.cluster
+        reader = cluster.trace.reader()
+        cluster.faults.set_link("C1", "L2", LinkFaults(delay=0.03))
+        cluster.submit("set x 1")
+        events = []
+
+        def has(kind):
+            events.extend(it.event for it in reader.drain())
+            return any(type(it) is kind and it.message.startswith("C1") for it in events)
+
+        current_runner().run_until(lambda: has(Delayed), 5)
+        cluster.faults.cut("C1", "L2")
+        current_runner().run_until(lambda: has(Lost) or has(Delivered), 5)
+        assert (has(Lost), has(Delivered)) == (is_slow, not is_slow)
+
+
+async def test_at_full_speed_a_paused_node_keeps_its_delayed_datagrams():
+    async with slow_console() as console:
+        await console.press("plus")
+        cluster = console.cluster
+        cluster.faults.set_link("L2", "A1", LinkFaults(delay=0.5))
+        await console.submit("set x 1")
+        cluster.pause("L2")
+        received = cluster.counters["A1"]["received"]
+        cluster.fail("L1")
+        await asyncio.sleep(1)
+        assert cluster.counters["A1"]["received"] == received
+
+
+async def test_missed_heartbeats_are_seen_before_the_takeover():
+    async with slow_console() as console:
+        await console.press("p")
+        await console.until(lambda: re.search("heartbeats.*·", console.screen().splitlines()[3]))
+        missed_at = real_time()
+        await console.until(lambda: is_flying(console, "prepare 2.L1"))
+        assert 1 < real_time() - missed_at < 8
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("keys", [(), ("1", "r", "2", "r")], ids=["calm", "nodes come back"])
+async def test_no_overlapping_flight_is_late_on_the_screen_or_in_the_recording(keys, tmp_path):
+    path = tmp_path / "run.jsonl"
+    async with slow_console(record=path) as console:
+        for number in range(10):
+            console.cluster.submit(f"set k{number} 1")
+            await asyncio.sleep(0.3 + number / 10)
+            await console.press(*keys[number % 4 :][:1])
+        await console.wait_for_answers(11)
+        shown = labels(console.app.timeline.latest_ladder)
+    assert not UNTRUE.search(str(shown))
+    assert sum(label.startswith("reply") for label in shown) == 12
+    replayed = Ladder()
+    replayed.apply_all(read_trace(path))
+    assert labels(replayed) == shown
+
+
+@pytest.mark.slow
+async def test_the_load_runs_on_the_slow_clock_and_is_not_folded():
+    async with slow_console() as console:
+        await console.press("w")
+        began = console.cluster.now
+        await console.until(lambda: is_flying(console, "request work-9"))
+        assert console.cluster.now - began == pytest.approx(9 / 20, abs=0.03)
+        assert "load 20/s." in console.status()
+        assert "≈" not in console.screen()
+        await console.press("plus")
+        assert console.app.timeline.log.is_folded
+
+
+async def test_in_the_past_the_keys_set_the_playback_which_rejoins_a_stopped_present():
+    async with slow_console() as console:
+        await submit_until_flying(console, "accepted #3")
+        await console.press("space", "up", "up", "minus")
+        assert console.last_message() == "Paused. Space will play at 0.5x speed."
+        await console.wait_for_status("This is the past; the cluster is stopped.")
+        await console.press("space")
+        await console.until(lambda: console.app.timeline.follows)
+        await console.next_frame()
+        assert "STOPPED" in console.top()
+        assert "AGO" not in console.top()
+        await console.press("space")
+        await console.wait_for_answers(2)
+
+
+async def test_a_stopped_cluster_is_not_said_to_need_only_waiting():
+    async with slow_console() as console:
+        await console.press("p")
+        await console.submit("set x 1")
+        await asyncio.sleep(2)
+        assert "You only have to wait" in await console.why("E")
+        await console.press("space")
+        for text in (console.app.main.why.text, await console.why("escape", "E")):
+            assert "You only have to wait" not in text
+            assert "The cluster is stopped: space lets it go on." in text
+
+
+@pytest.mark.slow
+async def test_a_gap_is_made_at_full_speed():
+    async with slow_console() as console:
+        await console.press("space", "G")
+        assert "back at full speed" in console.status()
+        await console.press("minus")
+        assert console.last_message() == "A gap is being made, which needs full speed."
+        await console.wait_for_status("is open")
+        await console.press("end", "minus")
+        assert "SLOW MOTION" in console.top()
+
+
+@pytest.mark.slow
+async def test_the_lab_opens_on_a_stopped_flight_and_leaves_it_stopped():
+    async with slow_console() as console:
+        await submit_until_flying(console, "accept #3")
+        await console.press("space", "O")
+        await console.until(lambda: console.app.timeline.takes_moves)
+        await console.press("minus")
+        assert "real time" not in console.last_message()
+        await console.press("space")
+        await console.until(lambda: row_with(console, "reply #3"))
+        assert console.app.viewer.home.is_stopped
+        assert console.cluster.unanswered == 1
+
+
+async def test_a_phone_has_buttons_for_slow_motion():
+    def buttons():
+        bar = button_bar(console.app).buttons
+        assert len(bar) == MAX_BUTTONS
+        return [(button.key, button.label) for button in bar]
+
+    async with slow_console() as console:
+        assert buttons()[-4:-1] == [("space", "stop"), ("+", "faster"), ("-", "slower")]
+        assert {"s", "p", "r", "x"} <= dict(buttons()).keys()
+        await console.press("space")
+        assert ("space", "go on") in buttons()
+        await console.press("plus")
+        assert buttons()[-2] == ("-", "slow motion")
+
+
+WALK_KEYS = (
+    *("minus", "minus", "minus", "plus", "space", "space", "space", "up", "end", "end"),
+    *("1", "2", "3", "p", "r", "a", "x", "h", "v", "n", "w", "at", "E", "escape", "s", "s", "C"),
+)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(2, 30))]
+)
+async def test_after_a_walk_among_the_fault_keys_the_cluster_is_safe_and_answers(seed, tmp_path):
+    rng = random.Random(seed)
+    async with slow_console(seed=seed, data_dir=tmp_path if seed % 2 else None) as console:
+        cluster = console.cluster
+        times = []
+        for key in rng.choices(WALK_KEYS, k=50):
+            await console.press(key)
+            if key == "s":
+                await console.type("incr n")
+            elif console.app.screen is not console.app.main:
+                await console.press("enter")
+            await asyncio.sleep(rng.choice([0, 0, 0.3, 1.2]))
+            times.append(cluster.now)
+        assert times == sorted(times)
+        await console.press("escape", "end", "r", "plus", "plus", "plus")
+        cluster.faults.clear()
+        answer = cluster.submit("set z 1")
+        await console.until(answer.done)
+        assert answer.result().result == "ok"
+        assert (cluster.violation, cluster.why_unchecked, cluster.failures) == (None, "", ())
+        assert console.top().endswith("  SAFE ")
