@@ -10,7 +10,9 @@ TUI = ROOT / "paxos_tui"
 
 DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
 
-SHARED = {"caller", "exports", "file_sync", "private_files", "progress", "system_files"}
+SHARED = {
+    "caller", "exports", "file_sync", "line_tracer", "private_files", "progress", "system_files",
+}  # fmt: skip
 """What any part of the engine may import."""
 
 MAY_IMPORT = {
@@ -18,6 +20,7 @@ MAY_IMPORT = {
     "progress": set(),
     "exports": set(),
     "file_sync": set(),
+    "line_tracer": set(),
     "private_files": set(),
     "system_files": set(),
     "extras": set(),

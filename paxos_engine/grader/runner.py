@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterator
 from itertools import chain, zip_longest
 from pathlib import Path
-from types import FrameType, FunctionType
+from types import CodeType, FrameType, FunctionType
 from typing import Any, Final, NamedTuple
 
 from paxos_engine.grader.ambient import CLOCK_SHIFT, Ambient, source_of_variation
@@ -56,6 +56,7 @@ from paxos_engine.grader.steps import (
     Step,
     line_limit,
 )
+from paxos_engine.line_tracer import LineTracer
 
 MAX_STATE_BYTES: Final = 50_000
 
@@ -69,6 +70,9 @@ the first `ALWAYS_REPEATED` are, and then one in `REPEAT_EVERY`."""
 
 MAX_MOMENTS: Final = 500
 """The lines of one call whose values are kept for a diagnosis."""
+
+type _Probe = Callable[[FrameType, bool, object], None]
+"""Is given the user's frame before each line and return, whether it returns, and with what."""
 
 
 class _CodeFailed(BaseException):
@@ -130,7 +134,7 @@ class Runner:
         self._caches = Caches(self._modules, self._codec, self._watch_cached)
         self._ambient = Ambient()
         self._shared: SharedState | None = None
-        self._tracers = {path: self._tracer(0)}
+        self._tracer = LineTracer(self._modules.offsets)
         self._calls_by_lines: Counter[tuple[int, ...]] = Counter()
         self._known_lines: set[int] = set()
         self._shared_lines: dict[Hashable, int] = {}
@@ -149,7 +153,6 @@ class Runner:
         self._lines: list[int] = []
         self._max_lines = MAX_LINES
         self._misuse: Misuse | None = None
-        self._probe: Callable[[FrameType, str, object], None] | None = None
         self._disk = self._empty
         self._durable = self._empty
         self._object: object = None
@@ -168,7 +171,7 @@ class Runner:
         self._cached_early = []
         self._ambient.forget_files()
         self._status[IN_USER_CODE] = True
-        sys.settrace(self._trace_call)
+        self._tracer.on_line = self._note_loading
         try:
             self._module = self._modules.load()
         except BaseException as error:
@@ -178,7 +181,7 @@ class Runner:
             top_line = self._status[TOP_LINE] or line  # nothing runs if the file does not compile
             raise CodeError(text, line, top_line=top_line, reason=reason) from None
         finally:
-            sys.settrace(None)
+            self._tracer.on_line = None
             self._status[IN_USER_CODE] = False
         self.is_log = check_classes(self._module, self._modules.first_line, self._sources.label)
         self._ambient.forget_files()
@@ -190,7 +193,6 @@ class Runner:
             self._shared.add_foreign(ours, "node")
 
     def _add_file(self, path: str, text: str) -> None:
-        self._tracers[path] = self._tracer(self._modules.offsets[path])
         self._sources.add(path, text)
         self._on_file(path, text)
 
@@ -232,7 +234,7 @@ class Runner:
         bare = ""
         after = state
         try:
-            memory, result = self._call(before, given)
+            memory, result = self._call(before, given, self._note_line)
             after = self._intern(result, memory)
         except _CodeFailed as failed:
             error = failed.text
@@ -267,11 +269,11 @@ class Runner:
             moments.append(Moment(line, len(frames), local, own, paths, *counts, results.copy()))
             results.clear()
 
-        def probe(frame: FrameType, event: str, argument: object) -> None:
-            if event == "return":
+        def probe(frame: FrameType, is_return: bool, result: object) -> None:
+            if is_return:
                 depth = len(list(self._user_frames(frame)))
-                results.setdefault(depth, value_text(argument))
-            elif event == "line" and len(moments) < MAX_MOMENTS:
+                results.setdefault(depth, value_text(result))
+            elif len(moments) < MAX_MOMENTS:
                 add(self._line_in(frame), list(self._user_frames(frame)))
 
         self._probed(self._states[state], given, probe)
@@ -280,7 +282,8 @@ class Runner:
 
     def returned(self, state: int, given: Input) -> str:
         """Return what a call returns as text; empty for None and truth values."""
-        self._probed(self._states[state], given, None)
+        with contextlib.suppress(_CodeFailed):
+            self._call(self._states[state], given, self._note_line)
         is_plain = self._result is None or type(self._result) is bool or given == CRASH
         return "" if is_plain else value_text(self._result)
 
@@ -317,7 +320,9 @@ class Runner:
     def live_nodes(self) -> LiveNodes:
         """Return the nodes for a new run, whose calls are neither checked nor memoised."""
         offsets = self._modules.offsets
-        return LiveNodes(self._module, offsets, self._codec, self._caches, self._status)
+        return LiveNodes(
+            self._module, offsets, self._tracer, self._codec, self._caches, self._status
+        )
 
     def undo_shared_changes(self) -> bool:
         """Return whether calls have changed shared state, and if so load the modules anew."""
@@ -334,7 +339,9 @@ class Runner:
 
     # --- one call ------------------------------------------------------------------------
 
-    def _call(self, before: _State, given: Input, *, traced: bool = True) -> tuple[Any, _State]:
+    def _call(
+        self, before: _State, given: Input, on_line: Callable[[CodeType, int], None] | None
+    ) -> tuple[Any, _State]:
         """Call the user's method on a copy of a state; return its memory and its new state."""
         rank, acceptors, memory, disk, durable = before
         self._given = given
@@ -362,14 +369,14 @@ class Runner:
         self._disk = disk
         self._durable = disk
         status[IN_USER_CODE] = True
-        if traced:
+        if on_line is not None:
             status[LINE] = 0
-            sys.settrace(self._trace_call)
+        self._tracer.on_line = on_line
         try:
             try:
                 self._result = getattr(owner, name)(*arguments)
             finally:
-                sys.settrace(None)
+                self._tracer.on_line = None
                 status[IN_USER_CODE] = False
                 if self._misuse is not None:  # even if the code has caught it
                     raise self._misuse
@@ -401,7 +408,7 @@ class Runner:
 
     def _user_frames(self, frame: FrameType | None) -> Iterator[FrameType]:
         while frame is not None:
-            if frame.f_code.co_filename in self._tracers:
+            if frame.f_code.co_filename in self._modules.offsets:
                 yield frame
             frame = frame.f_back
 
@@ -456,33 +463,19 @@ class Runner:
 
     # --- tracing -------------------------------------------------------------------------
 
-    def _trace_call(self, frame: FrameType, event: str, argument: object) -> Any:
-        return self._tracers.get(frame.f_code.co_filename)
+    def _note_loading(self, code: CodeType, number: int) -> None:
+        offset = self._modules.offsets[code.co_filename]
+        self._status[LINE] = offset + number
+        if offset == 0 and code.co_name == "<module>":
+            self._status[TOP_LINE] = number
 
-    def _tracer(self, offset: int) -> Callable[[FrameType, str, object], Any]:
-        """Return the function that traces the lines of one file."""
-        status = self._status
-
-        def trace(frame: FrameType, event: str, argument: object) -> Any:
-            if self._probe is not None:
-                self._probe(frame, event, argument)
-            if event == "line":
-                line = offset + (frame.f_lineno or 0)
-                status[LINE] = line
-                if self._shared is not None:
-                    self._lines.append(line)
-                    if len(self._lines) > self._max_lines:
-                        self._misuse = Misuse(f"still running after {self._max_lines:,} lines")
-                        raise self._misuse
-                elif offset == 0 and frame.f_code.co_name == "<module>":
-                    status[TOP_LINE] = line
-            elif event == "return" and self._probe is not None:
-                for caller in self._user_frames(frame.f_back):  # its line goes on
-                    status[LINE] = self._line_in(caller)
-                    break
-            return trace
-
-        return trace
+    def _note_line(self, code: CodeType, number: int) -> None:
+        line = self._modules.offsets[code.co_filename] + number
+        self._status[LINE] = line
+        self._lines.append(line)
+        if len(self._lines) > self._max_lines:
+            self._misuse = Misuse(f"still running after {self._max_lines:,} lines")
+            raise self._misuse
 
     def _line_of(self, error: BaseException) -> int:
         """Return the innermost line of the user's in a traceback, or else the last to run."""
@@ -499,13 +492,24 @@ class Runner:
             traceback = traceback.tb_next
         return line
 
-    def _probed(
-        self, before: _State, given: Input, probe: Callable[[FrameType, str, object], None] | None
-    ) -> None:
-        self._probe = probe
-        with contextlib.suppress(_CodeFailed):  # the lines up to the error still tell
-            self._call(before, given)
-        self._probe = None
+    def _probed(self, before: _State, given: Input, probe: _Probe) -> None:
+        """Make a call again with a probe. If it fails, the lines up to the error still tell."""
+
+        def running_frames() -> Iterator[FrameType]:
+            return self._user_frames(sys._getframe())  # noqa: SLF001 - the documented way
+
+        def on_line(code: CodeType, number: int) -> None:
+            probe(next(running_frames()), False, None)
+            self._note_line(code, number)
+
+        def on_return(result: object) -> None:
+            frame, *callers = running_frames()
+            probe(frame, True, result)
+            if callers:  # its line goes on
+                self._status[LINE] = self._line_in(callers[0])
+
+        with self._tracer.reporting_returns(on_return), contextlib.suppress(_CodeFailed):
+            self._call(before, given, on_line)
 
     # --- calls that are not pure ---------------------------------------------------------
 
@@ -520,7 +524,7 @@ class Runner:
             return True
         self._ambient.shift = CLOCK_SHIFT
         try:
-            memory, again = self._call(before, given, traced=False)
+            memory, again = self._call(before, given, on_line=None)
         except _CodeFailed:
             return False
         finally:

@@ -1,13 +1,13 @@
 """Chooses the exhaustive searches for a variant, and tells how much of it they have exercised."""
 
-import sys
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
+from contextlib import closing
 from dataclasses import replace
 from pathlib import PurePath
-from types import CodeType, FrameType, FunctionType
-from typing import Any, Final, NamedTuple
+from types import CodeType, FunctionType
+from typing import Final, NamedTuple
 
+from paxos_engine.line_tracer import LineTracer
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.leader import PaxosLeader
@@ -105,7 +105,8 @@ def unexercised_code(variant: Variant, moves: Moves) -> str:
         if method in _VOTE_HANDLERS:
             return f"it never hands a vote to leader.{method}"
     coverage = _Coverage(_own_methods(variant, moves))
-    with coverage.tracing():
+    with closing(LineTracer({code.co_filename for code in coverage.unseen})) as tracer:
+        tracer.on_line = coverage.note_line
         moves.votes_to_learn(ProposalNumber(1, 1), NOOP, moves.shape.acceptor_names)
         for steps in SearchSteps.of(moves).roles:
             for _ in steps.repeat_steps():
@@ -142,26 +143,12 @@ class _Coverage:
         self._needs_every_line = needs_every_line
         self.unseen = {code: _lines_of(code) for code in needs_every_line}
 
-    @contextmanager
-    def tracing(self) -> Iterator[None]:
-        """Watch the calls of this thread, in place of any debugger."""
-        previous = sys.gettrace()
-        sys.settrace(self._on_call)
-        try:
-            yield
-        finally:
-            sys.settrace(previous)
-
-    def _on_call(self, frame: FrameType, event: str, argument: object) -> Any:
-        return self._on_line if frame.f_code in self.unseen else None
-
-    def _on_line(self, frame: FrameType, event: str, argument: object) -> Any:
-        code = frame.f_code
-        lines = self.unseen.get(code, set())
-        lines.discard(frame.f_lineno)
-        if not (lines and self._needs_every_line[code]):
-            self.unseen.pop(code, None)
-        return self._on_line
+    def note_line(self, code: CodeType, line: int) -> None:
+        """Note that a line runs."""
+        if lines := self.unseen.get(code):
+            lines.discard(line)
+            if not (lines and self._needs_every_line[code]):
+                del self.unseen[code]
 
 
 def _lines_of(code: CodeType) -> set[int]:

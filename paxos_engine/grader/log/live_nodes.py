@@ -5,11 +5,10 @@ Nothing here is trusted either: a run counts only once the `Runner` has played i
 """
 
 import marshal
-import sys
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache, partial
-from types import FrameType, ModuleType
+from types import CodeType, ModuleType
 from typing import Any, Final
 
 from paxos_engine.grader.caches import Caches, Entry
@@ -35,6 +34,7 @@ from paxos_engine.grader.steps import (
     acceptor_names,
     line_limit,
 )
+from paxos_engine.line_tracer import LineTracer
 
 CALLS_PER_OBJECT_SAVE: Final = 2
 """A save with objects of the user's classes in it takes as long as this many further calls."""
@@ -44,17 +44,18 @@ type Disk = Callable[[], object]
 
 
 class _Recorder:
-    """The `node` of either class. It only notes the `calls`, since code is slow while lines count.
+    """The `node` of either class. It only notes the `calls`, which are carried out afterwards.
 
     Each call is the name of the method, followed by its arguments.
     """
 
-    def __init__(self, rank: int, acceptors: int, codec: ObjectCodec) -> None:
+    def __init__(self, rank: int, acceptors: int, codec: ObjectCodec, tracer: LineTracer) -> None:
         self.rank = rank
         self.acceptors = acceptor_names(acceptors)
         self.calls: list[tuple[Any, ...]] = []
         self.object_saves = 0
         self._codec = codec
+        self._tracer = tracer
 
     def prepare(self, number: object) -> None:
         self.calls.append(("prepare", number))
@@ -79,10 +80,10 @@ class _Recorder:
             disk = partial(marshal.loads, marshal.dumps(data))
         except ValueError:
             self.object_saves += 1
-            line_counter = sys.gettrace()
-            sys.settrace(None)
+            on_line = self._tracer.on_line
+            self._tracer.on_line = None
             disk = partial(self._codec.load, self._codec.dump(data))
-            sys.settrace(line_counter)
+            self._tracer.on_line = on_line
         self.calls.append(("save", disk))
 
     def __deepcopy__(self, memo: object) -> _Recorder:
@@ -107,6 +108,7 @@ class LiveNodes:
     Args:
         module: the user's module.
         offsets: what is added to the lines of each of the user's files, by its path.
+        tracer: reports those lines.
         codec: copies saved data that has the user's classes in it.
         caches: the user's `functools.cache`, of which each node has its own part.
         status: memory that tells the watchdog which call and line are running.
@@ -122,6 +124,7 @@ class LiveNodes:
         self,
         module: ModuleType,
         offsets: Mapping[str, int],
+        tracer: LineTracer,
         codec: ObjectCodec,
         caches: Caches,
         status: Status,
@@ -129,6 +132,8 @@ class LiveNodes:
         self.calls = 0
         self.lines: set[int] = set()
         self._module = module
+        self._offsets = offsets
+        self._tracer = tracer
         self._codec = codec
         self._caches = caches
         self._status = status
@@ -137,7 +142,6 @@ class LiveNodes:
         self._called: _Node | None = None
         self._max_lines: int | None = None
         self._lines_of_call: list[int] = []
-        self._line_counter = _line_counter(offsets, self._lines_of_call, status, self._check_lines)
 
     @property
     def work(self) -> int:
@@ -148,7 +152,7 @@ class LiveNodes:
     def start(self, rank: int, acceptors: int) -> Step:
         """Add a node, and return its first `__init__`."""
         role = self._module.Acceptor if rank == ACCEPTOR else self._module.Leader
-        recorder = _Recorder(rank, acceptors, self._codec)
+        recorder = _Recorder(rank, acceptors, self._codec, self._tracer)
         index = len(self._nodes)
         self._nodes.append(_Node(role, recorder))
         self._codec.pin((LiveNodes, index), recorder)
@@ -183,16 +187,24 @@ class LiveNodes:
         lines.clear()
         status[CALL] = self.calls
         status[IN_USER_CODE] = True
-        sys.settrace(self._line_counter)
+        self._tracer.on_line = self._note_line
         try:
             result = function(*arguments)
         finally:
-            sys.settrace(None)
+            self._tracer.on_line = None
             status[IN_USER_CODE] = False
         if len(lines) > MAX_LINES:
             self._check_lines()  # the code may have caught the exception
         self.lines.update(lines)
         return result
+
+    def _note_line(self, code: CodeType, number: int) -> None:
+        """Count a line. Unlike a timer, that stops an endless loop at one point everywhere."""
+        line = self._offsets[code.co_filename] + number
+        self._status[LINE] = line
+        self._lines_of_call.append(line)
+        if len(self._lines_of_call) > MAX_LINES:
+            self._check_lines()
 
     def _check_lines(self) -> None:
         """Raise Misuse if the call is over its limit. Only a long call pays for measuring that."""
@@ -234,27 +246,3 @@ def _message(name: str, *arguments: object) -> Message:
 
 
 _cached_message = lru_cache(CACHED_MESSAGES, typed=True)(_message)
-
-
-def _line_counter(
-    offsets: Mapping[str, int], lines: list[int], status: Status, check_lines: Callable[[], None]
-) -> Any:
-    """Return a function for `sys.settrace` that adds the user's lines to `lines`, up to the limit.
-
-    Only a count can stop an endless loop at the same point everywhere, and a browser has no timer
-    that could interrupt it.
-    """
-
-    def on_call(frame: FrameType, event: str, argument: object) -> Any:
-        return on_line if frame.f_code.co_filename in offsets else None
-
-    def on_line(frame: FrameType, event: str, argument: object) -> Any:
-        if event == "line":
-            line = offsets[frame.f_code.co_filename] + (frame.f_lineno or 0)
-            status[LINE] = line
-            lines.append(line)
-            if len(lines) > MAX_LINES:
-                check_lines()
-        return on_line
-
-    return on_call
