@@ -158,6 +158,13 @@ def test_a_new_theme_goes_below_the_title_of_the_file(newline):
     assert path.read_bytes().decode() == newline.join(lines)
 
 
+def test_a_theme_is_kept_in_a_file_in_toml_1_1():
+    keys = "keys = {\n  # an inline table over several lines\n}\n"
+    path = write(f'theme = "old"\n{keys}'.encode())
+    Settings(path).keep_theme("new")
+    assert path.read_text() == f'theme = "new"\n{keys}'
+
+
 @pytest.mark.parametrize("content", [b"ascii = yes", b"theme = 3", b"# caf\xe9"])
 def test_a_broken_file_is_never_written(content):
     settings = Settings(write(""))
