@@ -221,7 +221,8 @@ def _arrival(row: Row, at: int, brevity: Brevity) -> Iterator[LabelPart]:
         is_optional = row.kind == "accepted" or brevity >= Brevity.COUNTS
         yield LabelPart(senders, "count", "" if is_optional else None)
         for part in report_parts(messages, single=row.single):
-            yield _optional(part) if brevity >= Brevity.COUNTS else part
+            names_vote = part.short == "reports" and not row.single
+            yield _optional(part) if brevity >= Brevity.COUNTS and not names_vote else part
     if not row.single and (times := sorted({round(message.t, 3) for message in messages})):
         yield LabelPart(f"{'first ' if len(times) > 1 else ''}sent at {times[0]:.3f}", "why", "")
 
@@ -422,7 +423,11 @@ DESCRIBED_KINDS: Final = frozenset({*_PHRASES, "redirect", "pre-vote-reply"})
 _PHRASES_WITHOUT_INSTANCE: Final = {"snapshot": "fetches a snapshot"}
 """The leading text for rows that name no instance."""
 
-_SHORT_PHRASES: Final = {"catch-up-request": "asks for", "catch-up-reply": "sends"}
+_SHORT_PHRASES: Final = {
+    "catch-up-request": "asks for",
+    "catch-up-reply": "sends",
+    "decision": "says",
+}
 """The leading text for narrow layouts."""
 
 

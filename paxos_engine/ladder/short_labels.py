@@ -117,6 +117,7 @@ def _arrival(row: Row, at: int) -> Iterator[Label]:
     for way in ways:
         yield [*start, LabelPart(way, "count"), *delay]
     yield [*start, *delay]
+    yield [*start, LabelPart(ways[-1], "count")]
 
 
 def _fates(row: Row, at: int) -> list[str]:

@@ -11,6 +11,7 @@ from paxos_tui.folding.fold import NOTHING_NOTABLE, Contents, Fold, IncidentFold
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.incident_lines import LONG_WAIT_SECONDS, command_phrases, incident_label
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped, text_of, width_of
+from paxos_tui.picture.phrases import clipped_phrase
 from paxos_tui.picture.rows import MARGIN, draw_lifelines, draw_time
 from paxos_tui.picture.trouble import NO_TROUBLE, Trouble
 from paxos_tui.text import counted, visible
@@ -84,7 +85,7 @@ def fold_label(
     for label in _labels(summary, contents, still_waits=still_waits):
         if width_of(label) <= width:
             return label
-    return clipped(label, width)
+    return clipped_phrase(label, width)
 
 
 def _labels(summary: Summary, contents: Contents, *, still_waits: bool) -> Iterator[list[Part]]:

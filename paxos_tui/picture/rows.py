@@ -1,11 +1,12 @@
 """Renders a ladder row: node lifelines, message arrows and the label."""
 
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import chain
 from typing import Final
 
-from rich.cells import cell_len, set_cell_size
+from rich.cells import cell_len
 
 from paxos_engine.ladder.label_parts import (
     Brevity,
@@ -24,6 +25,7 @@ from paxos_engine.wire.pace import FLIGHT
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
+from paxos_tui.picture.phrases import cut_phrase, ends_open
 from paxos_tui.picture.trouble import NO_TROUBLE, Trouble
 from paxos_tui.text import fit, visible
 
@@ -56,6 +58,12 @@ MARGIN: Final = 1
 
 MIN_VALUE_WIDTH: Final = 6
 """A value is truncated to no fewer cells than this before other label parts are cut."""
+
+MIN_CUT_VALUE_WIDTH: Final = 3
+MIN_SENTENCE_WIDTH: Final = 20
+"""At the end of a label, a value needs so many cells, and shorter words go whole or not at all."""
+
+_RANGE: Final = re.compile(r"^(#\d+)(?:,| to) #.*")
 
 
 def draw(
@@ -185,6 +193,12 @@ def fit_label(
     shown = _with_values_cut(_shortened(pieces, room) if is_cut else shown, room)
     if _cells(shown) > room and (rest := _without_one_piece(pieces, shown)):
         return fit_label(rest, width, paint, is_cut=True)
+    if width <= 0:
+        return []
+    if _cells(shown) > room:
+        is_cut = True
+        room = width - 1
+        shown = _truncated(shown, room)
     parts: list[Part] = []
     spare = room - _cells(shown)
     for before, piece, after in punctuated(shown):
@@ -195,8 +209,6 @@ def fit_label(
             Part(after, style),
         ]
         parts += [part for part in around if part.text]
-    if spare < 0:
-        return _truncated(parts, width)
     if is_cut and not parts[-1].text.endswith("…"):
         parts.append(Part(" …" if spare else "…", "dim"))
     return parts
@@ -211,6 +223,7 @@ def _without_one_piece(pieces: Sequence[LabelPart], shown: Sequence[LabelPart]) 
     if shown[last].tone == "why":
         return list(pieces[:last])
     details = [at for at in later if shown[at].tone in ("value", "number")]
+    details = [at for at in details if not ends_open(shown[at - 1].text)]
     if details and shown[last].tone in ("chosen", "count"):
         return [piece for at, piece in enumerate(pieces) if at != details[-1]]
     return []
@@ -227,15 +240,30 @@ def _with_values_cut(pieces: Sequence[LabelPart], width: int) -> list[LabelPart]
     return shown
 
 
-def _truncated(parts: Iterable[Part], width: int) -> list[Part]:
-    """Return the beginning of a label that is too long, with an ellipsis."""
-    kept = []
-    room = width - 1
-    for text, paint in parts:
-        if room > 0:
-            kept.append(Part(type(text)(set_cell_size(text, min(room, cell_len(text)))), paint))
-        room -= cell_len(text)
-    return [*kept, Part("…", "dim")] if width > 0 else []
+def _truncated(pieces: Sequence[LabelPart], width: int) -> list[LabelPart]:
+    """Return the beginning of a label that is too long. A range gives way to further words."""
+    pieces = [piece for piece in pieces if piece.text]
+    terse = [
+        piece._replace(text=_RANGE.sub(r"\1…", piece.text)) if piece.tone == "number" else piece
+        for piece in pieces
+    ]
+    return max(_beginning(pieces, width), _beginning(terse, width), key=len)
+
+
+def _beginning(pieces: Sequence[LabelPart], width: int) -> list[LabelPart]:
+    """Return the first pieces that fit, and a part of the next if it is a value or a sentence."""
+    *kept, last = pieces
+    room = width - (_cells(pieces) - cell_len(last.text))
+    if last.tone == "value" and room >= min(MIN_CUT_VALUE_WIDTH, cell_len(last.text)):
+        return [*kept, last._replace(text=_cut(last.text, room))]
+    if cell_len(last.text) <= room and not (ends_open(f" {last.text}") and last.tone != "number"):
+        return list(pieces)
+    if not kept:
+        return [last._replace(text=cut_phrase(last.text, room) or fit(f"{last.text} ", room + 1))]
+    is_sentence = last.tone != "number" and cell_len(last.text) >= MIN_SENTENCE_WIDTH
+    if is_sentence and " " in (phrase := cut_phrase(last.text, room)):
+        return [*kept, last._replace(text=phrase)]
+    return _beginning(kept, width)
 
 
 def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:
