@@ -5,8 +5,9 @@ import os
 import sys
 import warnings
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
-from types import FunctionType, MethodType
+from types import BuiltinFunctionType, FunctionType, MethodType
 from typing import Final, NamedTuple
 
 _PASSED_OVER: Final = ("paxos_engine", "contextlib", "dataclasses")
@@ -46,6 +47,40 @@ def check_callback(name: str, callback: object) -> None:
     call = type(callback).__call__
     if inspect.iscoroutinefunction(callback) or inspect.iscoroutinefunction(call):
         raise TypeError(f"{name} is async, so it would never run: give a plain function")
+
+
+def takes_arguments(function: Callable[..., object], count: int) -> bool:
+    """Return whether a user's callable takes `count` positional arguments, or does not tell."""
+    try:
+        inspect.signature(_without_annotations(function)).bind(*range(count))
+    except TypeError:
+        return False
+    except ValueError:  # a function in C may have no signature
+        pass
+    return True
+
+
+def _without_annotations(function: Callable[..., object]) -> Callable[..., object]:
+    """Return a stand-in with the same parameters. `signature` runs annotations, in any format."""
+    match function:
+        case FunctionType():
+            return FunctionType(
+                function.__code__,
+                globals={},
+                argdefs=function.__defaults__,
+                closure=function.__closure__,
+                kwdefaults=function.__kwdefaults__,
+            )
+        case MethodType():
+            return MethodType(_without_annotations(function.__func__), function.__self__)
+        case partial():
+            return partial(_without_annotations(function.func), *function.args, **function.keywords)
+        case BuiltinFunctionType():
+            return function
+    call = inspect.getattr_static(type(function), "__call__")
+    if type(call) is FunctionType:
+        return MethodType(_without_annotations(call), function)
+    return lambda *_: None
 
 
 def refuse_path(entries: object) -> None:
