@@ -1,4 +1,4 @@
-"""`functools.cache` and `lru_cache` for the user's functions, without hidden state.
+"""`functools.cache`, `lru_cache` and `cached_property` for the user's code, without hidden state.
 
 An entry whose arguments are plain values is a constant that all nodes share, and is watched like
 one. An entry for an object of a node, such as `self`, is part of that node's state. So a cache of a
@@ -27,12 +27,13 @@ class CacheInfo(NamedTuple):
 
 
 class Caches:
-    """Replaces `functools.lru_cache`, on which `functools.cache` builds.
+    """Replaces `functools.lru_cache`, on which `functools.cache` builds, and wraps `cached_property`.
 
     Args:
         modules: tells the user's functions from those of libraries, which keep the real cache.
         codec: tells plain values from the objects of a node.
         share: called with the function, arguments and result of each new shared entry.
+        on_property: called with the owner and the name of each newly cached property.
     """
 
     def __init__(
@@ -40,6 +41,7 @@ class Caches:
         modules: UserModules,
         codec: ObjectCodec,
         share: Callable[[FunctionType, Hashable, object], None],
+        on_property: Callable[[object, str], None],
     ) -> None:
         self.entries: list[Entry] = []  # of the node that is running
         self._modules = modules
@@ -47,6 +49,7 @@ class Caches:
         self._share = share
         self._real = functools.lru_cache
         vars(functools)["lru_cache"] = self._lru_cache
+        _report_cached_properties(on_property)
 
     def _lru_cache(self, maxsize: Any = 128, typed: bool = False) -> Any:
         if callable(maxsize):
@@ -55,6 +58,7 @@ class Caches:
         def decorate(function: Any) -> Any:
             inner = getattr(function, "__wrapped__", function)
             is_users = type(inner) is FunctionType and self._modules.first_line(inner.__code__)
+            is_users = is_users or (isinstance(function, type) and self._modules.defines(function))
             if is_users and self._modules.is_loading:  # a cache that a call makes ends with it
                 return self._cached(function, maxsize, typed)
             return self._real(maxsize, typed)(function)
@@ -106,6 +110,18 @@ class Caches:
         others = [entry for entry in self.entries if not _is_of(function, entry)]
         self.entries[:] = others + kept
         return result
+
+
+def _report_cached_properties(on_property: Callable[[object, str], None]) -> None:
+    compute = functools.cached_property.__get__
+
+    def get(cached: Any, instance: object, owner: type | None = None) -> Any:
+        value = compute(cached, instance, owner)
+        if instance is not None:
+            on_property(instance, cached.attrname)
+        return value
+
+    functools.cached_property.__get__ = get  # type: ignore[assignment, method-assign]
 
 
 def _is_of(function: FunctionType, entry: Entry) -> bool:

@@ -1,7 +1,7 @@
 """Makes `is` between integers give the same result on every Python.
 
 Python keeps one object for each small integer, so `is` in place of `==` works until the numbers
-grow. The limit is 256 up to Python 3.14, and 1,024 from 3.15. The user's code always gets 1,024.
+grow. The limit is 1,024, but only 256 in the site's Python 3.14. The user's code always gets 1,024.
 """
 
 import ast

@@ -21,7 +21,7 @@ from types import (
     ModuleType,
     NoneType,
 )
-from typing import Any, Final
+from typing import Any, Final, ParamSpec, TypeAliasType, TypeVar, TypeVarTuple
 
 from paxos_engine.grader.modules import is_built_in, is_importable
 
@@ -32,6 +32,7 @@ type Reduced = tuple[Any, ...]
 
 _MUTABLE_BASES: Final = (OrderedDict, defaultdict, dict, set, deque, list)
 _FIXED_BASES: Final = (tuple, frozenset, int, float, str)
+_CONSTANTS: Final = (ModuleType, io.TextIOBase, TypeVar, TypeVarTuple, ParamSpec, TypeAliasType)
 _PICKLE_HOOKS: Final = frozenset({"__getattr__", "__getstate__", "__setstate__", "__new__"})
 
 
@@ -149,7 +150,7 @@ class ObjectCodec:
         """Return how to copy objects that `pickle` would refuse, or copy wrongly."""
         if issubclass(kind, type):
             return self._reduce_class
-        if issubclass(kind, ModuleType | io.TextIOBase) and kind is not io.StringIO:
+        if issubclass(kind, _CONSTANTS) and kind is not io.StringIO:
             return self._reduce_constant
         if issubclass(kind, logging.Logger):
             return lambda logger: (logging.getLogger, (logger.name,))

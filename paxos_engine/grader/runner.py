@@ -7,6 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterator
 from itertools import chain, zip_longest
 from pathlib import Path
+from traceback import walk_tb
 from types import CodeType, FrameType, FunctionType
 from typing import Any, Final, NamedTuple
 
@@ -129,9 +130,11 @@ class Runner:
         self._status = status
         self._on_file = on_file
         self._sources = Sources(Path(path), source)
-        self._modules = UserModules(path, source, self._add_file, self._watch_import)
+        self._modules = UserModules(
+            path, source, self._add_file, self._watch_import, self._watch_lazy_import
+        )
         self._codec = ObjectCodec(self._modules.defines)
-        self._caches = Caches(self._modules, self._codec, self._watch_cached)
+        self._caches = Caches(self._modules, self._codec, self._watch_cached, self._watch_property)
         self._ambient = Ambient()
         self._shared: SharedState | None = None
         self._tracer = LineTracer(self._modules.offsets)
@@ -200,11 +203,19 @@ class Runner:
         if self._shared is not None:
             self._shared.add_modules()
 
+    def _watch_lazy_import(self, obj: object, name: str) -> None:
+        if self._shared is not None:
+            self._shared.add(obj, Origin(name))
+
+    def _watch_property(self, owner: object, name: str) -> None:
+        if self._shared is not None:
+            self._shared.add_attribute(owner, name)
+
     def _watch_cached(self, function: FunctionType, key: Hashable, result: object) -> None:
         if self._shared is None:
             self._cached_early.append((function, key, result))
             return
-        line = self._modules.first_line(function.__code__)
+        line = 0 if isinstance(function, type) else self._modules.first_line(function.__code__)
         origin = Origin(f"the cached result of {function.__qualname__}", line, is_phrase=True)
         self._shared.add(result, origin, repr(key))
 
@@ -428,7 +439,8 @@ class Runner:
         try:
             data = self._codec.dump(memory)
         except Exception as error:
-            raise GraderError(f"it cannot copy {self._uncopyable()}: {error}") from None
+            text = f"it cannot copy {self._uncopyable()}, so keep plain data there: {error}"
+            raise GraderError(text) from None
         if len(data) > MAX_STATE_BYTES:
             raise _CodeFailed(f"self takes more than {MAX_STATE_BYTES:,} bytes", self._status[LINE])
         return data
@@ -472,6 +484,8 @@ class Runner:
     def _note_line(self, code: CodeType, number: int) -> None:
         line = self._modules.offsets[code.co_filename] + number
         self._status[LINE] = line
+        if self._modules.is_loading:  # an import runs only once, so it is no part of the call
+            return
         self._lines.append(line)
         if len(self._lines) > self._max_lines:
             self._misuse = Misuse(f"still running after {self._max_lines:,} lines")
@@ -483,13 +497,13 @@ class Runner:
         if isinstance(error, SyntaxError) and error.filename in offsets:
             return offsets[error.filename] + (error.lineno or 0)
         line = self._status[LINE]
-        traceback = error.__traceback__
-        is_exact = error is not self._misuse and not isinstance(error, RecursionError)
-        while traceback is not None and is_exact:
-            offset = offsets.get(traceback.tb_frame.f_code.co_filename)
-            if offset is not None and traceback.tb_lineno:
-                line = offset + traceback.tb_lineno
-            traceback = traceback.tb_next
+        if error is self._misuse or isinstance(error, RecursionError):
+            return line
+        for raised in (error.__cause__, error):  # the cause has the line of a lazy import
+            for frame, number in walk_tb(getattr(raised, "__traceback__", None)):
+                offset = offsets.get(frame.f_code.co_filename)
+                if offset is not None and number:
+                    line = offset + number
         return line
 
     def _probed(self, before: _State, given: Input, probe: _Probe) -> None:
