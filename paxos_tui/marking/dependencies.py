@@ -4,8 +4,16 @@ import ast
 import symtable
 import warnings
 from collections.abc import Sequence
+from typing import Final
 
 from paxos_tui.marking.outline import CLASSES, are_both
+
+_DEFERRED: Final = (
+    symtable.SymbolTableType.ANNOTATION,
+    symtable.SymbolTableType.TYPE_ALIAS,
+    symtable.SymbolTableType.TYPE_VARIABLE,
+)
+"""The scopes of types, which Python evaluates only if it is asked for them."""
 
 
 def definitions_in(statements: Sequence[ast.stmt]) -> dict[str, ast.stmt]:
@@ -51,6 +59,8 @@ def _used_names(scope: symtable.SymbolTable, attributes: set[str]) -> set[str]:
         symbol.get_name() for symbol in symbols if symbol.is_global() and symbol.is_referenced()
     }
     for inner in scope.get_children():
+        if inner.get_type() in _DEFERRED:
+            continue
         is_called = inner.get_name().startswith(("on_", "__")) or inner.get_name() in attributes
         if is_called or not isinstance(scope, symtable.Class):
             names |= _used_names(inner, attributes)

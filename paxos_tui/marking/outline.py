@@ -12,7 +12,7 @@ CLASSES: Final = frozenset({"Acceptor", "Proposer", "Leader"})
 
 _FILE_SUFFIX: Final = re.compile(r"\.\w{1,8}\Z")
 _ASSIGNS_METHOD: Final = re.compile(r"\.on_\w+ *=|\bsetattr\(")
-_IMPORT_LINE: Final = re.compile(r"(?m)^[ \t]*(?:from|import)[ \t]+\.*(\w+)")
+_IMPORT_LINE: Final = re.compile(r"(?m)^[ \t]*(?:lazy[ \t]+)?(?:from|import)[ \t]+\.*(\w+)")
 
 
 def are_both(classes: frozenset[str]) -> bool:

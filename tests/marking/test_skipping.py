@@ -14,6 +14,7 @@ from tests.marking.downloads import notebook
 SOLUTION = variant({})
 USES_HALF = variant({"len(node.acceptors) // 2": "half(node.acceptors)"})
 CAN_PLOT = variant({"def begin(": "def plot(self): plt.show()\n    def begin("})
+TYPED = variant({"node, saved)": "node: Node, saved: Disk)"})
 
 LOADS = {
     "an experiment fails inside a class": ([SOLUTION, "node = Proposer(None, None)"], [2]),
@@ -28,6 +29,7 @@ LOADS = {
     "it exits or asks": ([SOLUTION, "exit()", "input()", "import os; os._exit(0)"], [2, 3, 4]),
     "it awaits": ([SOLUTION, "await main()"], [2]),
     "statements share lines": (["x = (1,\n2); print(\ngone); y = (\n3)", SOLUTION], [1]),
+    "only types need an import": (["from no_stubs import Node\ntype Disk = Node", TYPED], [1]),
     "nothing fails": ([SOLUTION, "print(1)"], []),
 }
 
