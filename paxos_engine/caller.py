@@ -52,7 +52,7 @@ def check_callback(name: str, callback: object) -> None:
 def takes_arguments(function: Callable[..., object], count: int) -> bool:
     """Return whether a user's callable takes `count` positional arguments, or does not tell."""
     try:
-        inspect.signature(_without_annotations(function)).bind(*range(count))
+        inspect.signature(_stand_in(function), follow_wrapped=False).bind(*range(count))
     except TypeError:
         return False
     except ValueError:  # a function in C may have no signature
@@ -60,27 +60,40 @@ def takes_arguments(function: Callable[..., object], count: int) -> bool:
     return True
 
 
-def _without_annotations(function: Callable[..., object]) -> Callable[..., object]:
+def _stand_in(function: Callable[..., object]) -> Callable[..., object]:
     """Return a stand-in with the same parameters. `signature` runs annotations, in any format."""
     match function:
         case FunctionType():
-            return FunctionType(
-                function.__code__,
-                globals={},
-                argdefs=function.__defaults__,
-                closure=function.__closure__,
-                kwdefaults=function.__kwdefaults__,
-            )
+            return without_annotations(function)
         case MethodType():
-            return MethodType(_without_annotations(function.__func__), function.__self__)
+            return MethodType(_stand_in(function.__func__), function.__self__)
         case partial():
-            return partial(_without_annotations(function.func), *function.args, **function.keywords)
+            return partial(_stand_in(function.func), *function.args, **function.keywords)
         case BuiltinFunctionType():
             return function
     call = inspect.getattr_static(type(function), "__call__")
     if type(call) is FunctionType:
-        return MethodType(_without_annotations(call), function)
+        return MethodType(_stand_in(call), function)
     return lambda *_: None
+
+
+def without_annotations(function: FunctionType) -> FunctionType:
+    """Return a copy of a function that has no annotations, which may name what does not exist."""
+    bare = FunctionType(
+        function.__code__,
+        function.__globals__,
+        argdefs=function.__defaults__,
+        closure=function.__closure__,
+        kwdefaults=function.__kwdefaults__,
+    )
+    for name in ("__module__", "__name__", "__qualname__", "__doc__", "__dict__"):
+        setattr(bare, name, getattr(function, name))
+    return bare
+
+
+def is_lazy_import(obj: object) -> bool:
+    """Return whether a value stands for an import that has not been used yet."""
+    return type(obj).__name__ == "lazy_import"  # the site's Python has no `LazyImportType`
 
 
 def refuse_path(entries: object) -> None:

@@ -5,18 +5,23 @@ machine, and again after each edit. This module needs cloudpickle, which comes w
 """
 
 import contextlib
+import io
+import operator
 import pickle
 import site
 import sys
 import sysconfig
+from annotationlib import ForwardRef
 from collections.abc import Callable
 from concurrent.futures import Executor, Future
 from functools import cache, partial
 from pathlib import Path
-from types import ModuleType
-from typing import Any, Final
+from types import FunctionType, ModuleType
+from typing import Any, Final, TypeAliasType, TypeVar
 
 import cloudpickle
+
+from paxos_engine.caller import is_lazy_import, without_annotations
 
 OWN_PACKAGES: Final = ("paxos_engine", "paxos_tui")
 """Every worker has these, although a checkout keeps them outside of site-packages."""
@@ -48,11 +53,14 @@ def _run_pickled(task: bytes) -> Any:
 
 
 def _pickle_task(task: Callable[[], object]) -> bytes:
+    modules = _user_modules()
     try:
-        return _pickle_by_value(task, _user_modules())
+        pickled = _pickle_by_value(task, modules)
     except pickle.PicklingError, TypeError:
         # It uses something like a lock or an open file. The workers may have the module.
         return _pickle_by_value(task, [])
+    has_imported = _user_modules() != modules  # through a lazy import
+    return _pickle_task(task) if has_imported else pickled
 
 
 def _pickle_by_value(task: Callable[[], object], modules: list[ModuleType]) -> bytes:
@@ -62,8 +70,40 @@ def _pickle_by_value(task: Callable[[], object], modules: list[ModuleType]) -> b
             if module.__name__ not in registered:
                 cloudpickle.register_pickle_by_value(module)
                 registrations.callback(cloudpickle.unregister_pickle_by_value, module)
-        pickled: bytes = cloudpickle.dumps(task)
-    return pickled
+        output = io.BytesIO()
+        _Pickler(output).dump(task)
+    return output.getvalue()
+
+
+class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
+    """Leaves out the types in the user's code, which cloudpickle would evaluate."""
+
+    def reducer_override(self, obj: Any) -> Any:
+        kind = type(obj)
+        if kind is FunctionType and _is_sent_by_value(obj):
+            return super().reducer_override(without_annotations(obj))
+        if kind is ForwardRef:
+            return ForwardRef, (obj.__forward_arg__,)
+        if kind is TypeVar:
+            return TypeVar, (obj.__name__,)
+        if kind is TypeAliasType:
+            return TypeAliasType, (obj.__name__, Any)
+        if is_lazy_import(obj):
+            return operator.getitem, ([_resolved(obj)], 0)
+        return super().reducer_override(obj)
+
+
+def _is_sent_by_value(function: FunctionType) -> bool:
+    by_value = {"__main__", *cloudpickle.list_registry_pickle_by_value()}
+    return function.__module__ in by_value or "<locals>" in function.__qualname__
+
+
+def _resolved(lazy_import: Any) -> object:
+    """Return what a lazy import gets, or else its error, since the workers may never use it."""
+    try:
+        return lazy_import.resolve()
+    except ImportError as error:
+        return error
 
 
 def _user_modules() -> list[ModuleType]:

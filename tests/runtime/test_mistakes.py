@@ -9,6 +9,7 @@ import sys
 import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
+from functools import partial, partialmethod
 
 import pytest
 
@@ -205,6 +206,31 @@ class AsyncHandler:
 def test_a_machine_that_cannot_take_snapshots_is_refused(methods, problem):
     with pytest.raises(ConfigError, match=f"Mine has .*{problem}"):
         Cluster(ClusterConfig(machine=type("Mine", (Total,), methods)))
+
+
+def typed_restore(self, snapshot: pytest.fail("an annotation has run"), version=1):
+    pass
+
+
+class TypedRestorer:
+    """A method that is an object."""
+
+    __call__ = typed_restore
+
+
+@pytest.mark.parametrize(
+    "restore",
+    [
+        typed_restore,
+        partialmethod(typed_restore, version=2),
+        staticmethod(partial(typed_restore, None)),
+        TypedRestorer(),
+    ],
+)
+def test_the_annotations_of_a_machine_are_not_evaluated(restore):
+    members = {"restore": restore, "__annotate__": lambda _: pytest.fail("an annotation has run")}
+    with new_cluster(ClusterConfig(machine=type("Mine", (Total,), members))) as cluster:
+        assert cluster.submit("4").result().result == "4"
 
 
 def test_leaders_do_not_share_one_machine(tmp_path):
