@@ -2,24 +2,34 @@
 
 Immutable objects are shared, so that a long log costs no more than a list of pointers.
 
-The copy rests on two assumptions. Every attribute is assigned in `__init__` itself or annotated in
-its class, not in a method that `__init__` calls. And the first 16 items of a collection show
-whether all of them are immutable.
+The copy rests on two assumptions about our own classes. Every attribute is assigned in `__init__`
+itself or annotated in its class, not in a method that `__init__` calls. And the first 16 items of a
+collection show whether all of them are immutable. What a variant adds needs neither, and may be
+anything that `copy.deepcopy` can copy.
 """
 
+import gc
 import random
 from array import array
 from collections import deque
-from collections.abc import Iterable, Mapping
-from copy import copy
+from collections.abc import Collection, Iterable, Mapping
+from copy import copy, deepcopy
+from copyreg import dispatch_table
 from enum import Enum
+from functools import cache, partial
 from itertools import islice
 from types import BuiltinFunctionType, FunctionType, MethodType, NoneType
 from typing import Any, Final
 
-from msgspec import Struct
+from msgspec import Struct, structs
 
-from paxos_engine.roles.assembly.attributes import MISSING, attributes_of
+from paxos_engine.roles.assembly.attributes import (
+    MISSING,
+    added_attributes,
+    all_attributes,
+    attributes_of,
+    is_user_class,
+)
 from paxos_engine.roles.history.log import Chosen
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
@@ -29,6 +39,10 @@ SAMPLE_SIZE: Final = 16
 _SCALARS: Final = (int, float, str, bytes, range, NoneType, Enum)
 _CODE: Final = (type, FunctionType, BuiltinFunctionType)
 _IMMUTABLE_BASES: Final = (*_SCALARS, *_CODE, frozenset, ProposalNumber, Chosen, BaseException)
+
+_COPY_HOOKS: Final = frozenset(
+    {"__deepcopy__", "__reduce__", "__reduce_ex__", "__getstate__", "__setstate__"}
+)
 
 # The cached classification of each type seen so far.
 _immutable_types: Final[set[type[Any]]] = set()
@@ -74,8 +88,11 @@ class _Copier:
         return found
 
     def _copy_new(self, obj: Any) -> Any:
-        if type(obj) in _object_types:
+        kind: Any = type(obj)
+        if kind in _object_types:
             return self._copy_object(obj)
+        if is_user_class(kind):  # it may extend a collection in any way
+            return self._copy_other(obj)
         match obj:
             case tuple():
                 parts = list(map(self.copy, obj))
@@ -99,7 +116,13 @@ class _Copier:
                 generator = random.Random(0)  # without a seed it asks the system for one
                 generator.setstate(obj.getstate())
                 return generator
-        _object_types.add(type(obj))
+        return self._copy_other(obj)
+
+    def _copy_other(self, obj: Any) -> Any:
+        kind: Any = type(obj)
+        if not has_only_attributes(kind):
+            return self._copy_any(obj)
+        _object_types.add(kind)
         return self._copy_object(obj)
 
     def _copy_object(self, obj: Any) -> Any:
@@ -109,7 +132,35 @@ class _Copier:
             value = getattr(obj, name, MISSING)
             if value is not MISSING:
                 setattr(new, name, value if type(value) in _immutable_types else self.copy(value))
+        self.copy_added(new, added_attributes(obj))
         return new
+
+    def copy_added(self, new: object, attributes: Mapping[str, Any]) -> None:
+        """Give `new` copies of the attributes that a user's class has added."""
+        for name, value in attributes.items():
+            try:
+                copied = self._copy_any(value)
+            except TypeError as error:
+                raise TypeError(f"cannot copy {type(new).__name__}.{name}: {error}") from error
+            object.__setattr__(new, name, copied)  # its class may be frozen
+
+    def _copy_any(self, value: Any) -> Any:
+        """Copy with `deepcopy`, but share constants, and copy plain objects as everywhere else."""
+        waiting = [value]
+        seen = set()
+        while waiting:
+            part = waiting.pop()
+            kind: Any = type(part)
+            if id(part) in self._memo or id(part) in seen:
+                continue
+            seen.add(id(part))
+            if _is_constant(part):  # so `self.mode is FAST` holds in a copy too
+                self._memo[id(part)] = part
+            elif has_only_attributes(kind):
+                self._copy_object(part)
+            elif issubclass(kind, Collection | MethodType | partial):
+                waiting += gc.get_referents(part)
+        return deepcopy(value, self._memo)
 
 
 class _ReplacingCopier(_Copier):
@@ -125,13 +176,15 @@ class _ReplacingCopier(_Copier):
         new = copy(obj) if isinstance(obj, Struct) else object.__new__(kind)
         self._memo[id(obj)] = new
         for name in attributes_of(obj):
-            if not (kind.__dictoffset__ or hasattr(kind, name)):
-                continue  # the new class has slots, and none for this attribute of the old one
+            if not _has_room(kind, name):
+                continue
             value = getattr(obj, name, MISSING)
             if isinstance(value, type | Quorums):
                 setattr(new, name, self._replacements.get(value, value))
             elif value is not MISSING:
                 setattr(new, name, self.copy(value))
+        added = added_attributes(obj).items()
+        self.copy_added(new, {name: value for name, value in added if _has_room(kind, name)})
         if kind is not type(obj) and kind in self._fresh:
             self._add_attributes(new, self._fresh[kind])
         return new
@@ -141,6 +194,45 @@ class _ReplacingCopier(_Copier):
         for name in attributes_of(fresh):
             if hasattr(fresh, name) and not hasattr(new, name):
                 setattr(new, name, copier.copy(getattr(fresh, name)))
+        present = all_attributes(new)
+        added = added_attributes(fresh).items()
+        copier.copy_added(new, {name: value for name, value in added if name not in present})
+
+
+def _has_room(kind: type[Any], name: str) -> bool:
+    """Return whether objects of a class can have an attribute; with slots, they may not."""
+    return bool(kind.__dictoffset__) or hasattr(kind, name)
+
+
+@cache
+def has_only_attributes(kind: type[Any]) -> bool:
+    """Return whether a class is ours, or neither is written in C nor says how to copy it."""
+    if issubclass(kind, Struct):
+        return not is_user_class(kind)
+    try:
+        object.__new__(kind)
+    except TypeError:
+        return False
+    bases = kind.__mro__[:-1]
+    if any(base.__module__.startswith("paxos_engine.") for base in bases):
+        return True
+    has_hooks = any(_COPY_HOOKS & vars(base).keys() for base in bases)
+    return not has_hooks and kind not in dispatch_table
+
+
+def _is_constant(obj: Any) -> bool:
+    """Return whether nothing in an object can change. A user's frozen class may hold a list."""
+    kind: Any = type(obj)
+    if kind is object or issubclass(kind, (*_CODE, Enum, BaseException)):
+        return True
+    if issubclass(kind, tuple | frozenset):
+        return not getattr(obj, "__dict__", None) and all(map(_is_constant, obj))
+    if not (is_immutable(kind) and is_user_class(kind)):
+        return is_immutable(kind)
+    if issubclass(kind, _SCALARS):
+        return not getattr(obj, "__dict__", None)
+    parts = structs.astuple(obj) if issubclass(kind, Struct) else all_attributes(obj).values()
+    return all(map(_is_constant, parts))
 
 
 def _all_immutable(items: Iterable[Any]) -> bool:

@@ -8,11 +8,16 @@ class. Every other attribute is included, and a listed one that does not exist i
 from collections import deque
 from collections.abc import Hashable, Mapping
 from copy import copy
+from copyreg import dispatch_table
 from enum import Enum
-from functools import cache
+from functools import cache, partial
 from typing import Any, Final
 
+from msgspec import Struct, structs
+
 from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.assembly.attributes import all_attributes, is_user_class
+from paxos_engine.roles.assembly.clone import has_only_attributes
 from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.clients.requests import DeferredRequests, RequestHandler
 from paxos_engine.roles.effects import Role
@@ -97,27 +102,57 @@ DERIVED_FIELDS: Final[dict[type, set[str]]] = {
 """State that is derived from, or an alias of, other state."""
 
 
-def frozen(obj: Any) -> Hashable:
-    """Recursively convert an object to a hashable value, without the ignored fields."""
+def frozen(obj: Any, owners: tuple[int, ...] = ()) -> Hashable:
+    """Recursively convert an object to a hashable value, without the ignored fields.
+
+    `owners` has the ids of the objects that contain it, to which it may refer back.
+
+    Raises:
+        TypeError: a variant holds an object that does not tell what is in it.
+    """
+    kind: type = type(obj)
     match obj:
-        case None | bool() | int() | float() | str() | bytes() | Enum() | type():
+        case Enum() | type():
+            return obj
+        case _ if is_user_class(kind):
+            pass  # it may extend a collection, or be callable, and have further state
+        case None | bool() | int() | float() | str() | bytes():
             return obj
         case tuple() | list() | deque():
-            return tuple(frozen(item) for item in obj)
+            return tuple(frozen(item, owners) for item in obj)
         case set() | frozenset():
-            return frozenset(frozen(item) for item in obj)
+            return frozenset(frozen(item, owners) for item in obj)
         case Mapping():
-            return frozenset((frozen(key), frozen(value)) for key, value in obj.items())
-        case _ if callable(obj):
-            return None  # a rule, the same in every state
-    kind: type = type(obj)
+            pairs = obj.items()
+            return frozenset((frozen(key, owners), frozen(value, owners)) for key, value in pairs)
+        case _ if callable(obj) and kind is not partial:
+            return getattr(obj, "__code__", None)  # each copy has its own bound methods
+        case _ if kind is object:  # a sentinel
+            return obj  # type: ignore[no-any-return]
+    if id(obj) in owners:
+        return (id, owners.index(id(obj)))
+    owners = (*owners, id(obj))
+    if not has_only_attributes(kind):
+        return (kind, frozen(_contents(obj), owners))
     attributes = _attributes(obj)
     ignored = _ignored_fields(kind)
     if missing := ignored.difference(attributes):
         names = ", ".join(sorted(missing))
         raise AttributeError(f"{kind.__name__} has no {names}: update the tables in {__name__}")
     fields = ((name, value) for name, value in attributes.items() if name not in ignored)
-    return (kind.__name__, *((name, frozen(value)) for name, value in fields))
+    return (kind.__name__, *((name, frozen(value, owners)) for name, value in fields))
+
+
+def _contents(obj: Any) -> object:
+    """Return the parts from which `copy` would build an object, such as the text of a `Decimal`."""
+    if isinstance(obj, set | frozenset):  # its parts would be in any order
+        return set(obj), getattr(obj, "__dict__", None)
+    reduce = dispatch_table.get(type(obj))
+    parts = reduce(obj) if reduce else obj.__reduce_ex__(4)
+    if isinstance(parts, str):  # the name of a global
+        return parts
+    _, arguments, state, items, pairs = (*parts, None, None, None)[:5]
+    return arguments, state, list(items or ()), dict(pairs or ())
 
 
 @cache
@@ -130,9 +165,7 @@ def _ignored_fields(kind: type) -> frozenset[str]:
 
 
 def _attributes(obj: object) -> dict[str, Any]:
-    names = [name for kind in type(obj).__mro__ for name in getattr(kind, "__slots__", ())]
-    names += getattr(obj, "__dict__", ())
-    return {name: getattr(obj, name) for name in names}
+    return structs.asdict(obj) if isinstance(obj, Struct) else all_attributes(obj)
 
 
 def renamed(state: Hashable, names: Mapping[str, str]) -> Hashable:

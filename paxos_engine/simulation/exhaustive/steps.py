@@ -286,7 +286,10 @@ class RoleSteps:
     def _state_key(self, role: Role) -> Hashable:
         if self._normalizes:
             normalize(role)
-        return frozen(role)
+        try:
+            return frozen(role)
+        except (TypeError, RecursionError) as error:
+            raise SearchRefused(f"the states of {self.name} cannot be compared: {error}") from None
 
 
 def _copied(role: Role) -> Role:

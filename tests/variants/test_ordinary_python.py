@@ -1,0 +1,196 @@
+"""A variant may hold whatever `deepcopy` can copy, and its annotations never run."""
+
+import subprocess
+import sys
+import threading
+from array import array
+from collections import defaultdict
+from dataclasses import dataclass, field, replace
+from datetime import date
+from decimal import Decimal
+from fractions import Fraction
+from functools import partial
+from types import SimpleNamespace
+
+import pytest
+
+from paxos_engine import RIGHT, Lab
+from paxos_engine.roles.assembly.clone import clone
+from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.scenarios.variant_file import load_variant
+from paxos_engine.simulation.exhaustive.moves import Bounds
+from paxos_engine.simulation.exhaustive.rolestate import frozen
+from paxos_engine.simulation.exhaustive.search import Search
+from paxos_engine.simulation.exhaustive.steps import SearchRefused
+from tests.skips import needs_dev_extra
+
+
+@dataclass(frozen=True)
+class Mode:
+    """Frozen, but not constant unless its notes are."""
+
+    notes: object = field(default_factory=list)
+
+
+class Tally(dict):
+    """A collection with an attribute."""
+
+    def __init__(self, needed):
+        self.needed = needed
+
+
+class Private:
+    """Its slot has a mangled name."""
+
+    __slots__ = ("__items", "unset")
+
+    def __init__(self, items):
+        self.__items = items
+
+    def __call__(self):
+        return self.__items
+
+
+class Guarded:
+    """Only its own method can copy it."""
+
+    def __init__(self, items):
+        self.lock = threading.Lock()
+        self.items = items
+
+    def __deepcopy__(self, memo):
+        return Guarded(self.items.copy())
+
+
+FAST = Mode("fast")
+UNSET = object()
+
+HOLDERS = {
+    "frozendict": (lambda items: frozendict(a=items), lambda held: held["a"]),  # noqa: F821
+    "namespace": (lambda items: SimpleNamespace(a=items), lambda held: held.a),
+    "frozen dataclass": (Mode, lambda held: held.notes),
+    "subclass of dict": (Tally, lambda held: held.needed),
+    "slots": (Private, lambda held: held()),
+    "partial": (lambda items: partial(print, items), lambda held: held.args[0]),
+    "after many numbers": (lambda items: [*range(99), items], lambda held: held[-1]),
+    "in a set": (lambda items: {Private(items)}, lambda held: next(iter(held))()),
+    "in a key": (lambda items: {Private(items): 1}, lambda held: next(iter(held))()),
+}
+"""How to put a list into a value, and how to get it out again."""
+
+
+def acceptor_with(make):
+    class Holds(RIGHT.acceptor):
+        def __init__(self, *arguments, **options):
+            super().__init__(*arguments, **options)
+            self.extra = make()
+
+    return replace(RIGHT, acceptor=Holds)
+
+
+def holding(value):
+    return ProtocolConfig(rules=acceptor_with(lambda: value)).make("A1", 1)
+
+
+@pytest.mark.parametrize(("put", "get"), HOLDERS.values(), ids=HOLDERS)
+def test_a_copy_is_equal_until_a_value_inside_changes(put, get):
+    role = holding(put([1]))
+    copy = clone(role)
+    assert type(copy.extra) is type(role.extra)
+    assert frozen(copy.extra) == frozen(role.extra)
+    get(copy.extra).append(2)
+    assert get(role.extra) == [1]
+    assert frozen(copy.extra) != frozen(role.extra)
+
+
+@pytest.mark.parametrize(
+    "make",
+    [Decimal, Fraction, complex, range, bytearray, date.fromordinal, lambda n: array("i", [n])],
+)
+def test_the_search_tells_values_of_any_class_apart(make):
+    one, same, other = (frozen(clone(holding(make(number)))) for number in (1, 1, 2))
+    assert one == same != other
+
+
+def test_constants_and_references_to_the_role_keep_their_identity():
+    role = holding(defaultdict(list, a=[FAST, UNSET]))
+    role.helper = SimpleNamespace(owner=role, modes=role.extra)
+    copy = clone(role)
+    assert copy.extra["a"][0] is FAST
+    assert copy.extra["a"][1] is UNSET
+    assert copy.helper.owner is copy
+    assert copy.helper.modes is copy.extra
+    assert frozen(clone(copy)) == frozen(copy)
+
+
+def test_a_value_that_only_copies_itself_is_copied_but_not_searched():
+    role = holding(Guarded([1]))
+    clone(role).extra.items.append(2)
+    assert role.extra.items == [1]
+    with pytest.raises(SearchRefused, match="the states of A1 cannot be compared"):
+        Search(Bounds(rounds=1, rules=acceptor_with(lambda: Guarded([]))))
+
+
+def test_a_value_that_cannot_be_copied_is_named():
+    with pytest.raises(TypeError, match=r"cannot copy Holds\.extra: .*lock"):
+        clone(holding(threading.Lock()))
+
+
+TYPED = """\
+import os
+from dataclasses import dataclass, replace
+from decimal import Decimal
+from paxos_engine import RIGHT
+lazy import not_installed
+lazy from typed_neighbour import START
+
+type Count = Missing
+
+@dataclass
+class Note[T: Missing]:
+    count: Count
+    sender: Missing = None
+
+class Same(RIGHT.acceptor):
+    last: os._exit(1)
+
+    def __init__(self, *arguments: os._exit(1), **options):
+        super().__init__(*arguments, **options)
+        self.extra = frozendict(a=Note(Decimal(START)))
+
+    def plot(self):
+        not_installed.show()
+
+RULES = replace(RIGHT, acceptor=Same)
+"""
+
+
+@pytest.fixture
+def typed(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "path", sys.path.copy())
+    (tmp_path / "typed_neighbour.py").write_text("START = 7\n")
+    (path := tmp_path / "mine.py").write_text(TYPED)
+    yield path
+    sys.modules.pop("typed_neighbour", None)
+
+
+def test_the_lab_undoes_a_move_under_a_typed_variant(typed):
+    lab = Lab(str(typed))
+    lab.do("deliver accept L1->A1")
+    lab.role("A1").extra["a"].count += 1
+    lab.undo()
+    assert lab.role("A1").extra["a"].count == 7
+
+
+@pytest.mark.slow
+@needs_dev_extra("cloudpickle")
+def test_a_typed_variant_travels_to_a_worker(typed):
+    from paxos_engine.simulation.user_modules import _pickle_task
+
+    config = ProtocolConfig(rules=load_variant(typed).classes)
+    task = _pickle_task(partial(config.make, "A1", 1))
+    worker = "import pickle, sys; print(pickle.load(sys.stdin.buffer)().extra['a'].count)"
+    done = subprocess.run(
+        [sys.executable, "-c", worker], input=task, capture_output=True, check=False
+    )
+    assert done.stdout == b"7\n", done.stderr
