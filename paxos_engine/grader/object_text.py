@@ -101,16 +101,16 @@ def _shown_attributes(value: Any) -> dict[str, Any] | None:
     return None
 
 
-def flat_texts(
+def flat_fields(
     named: Mapping[str, Any], is_users: Callable[[type], bool], owner: object
-) -> dict[str, str]:
-    """Return values as text by name, with the fields of the user's objects and dicts among them."""
-    return {name: value_text(value, owner) for name, _, value in _fields(named, is_users)}
+) -> dict[str, tuple[str, str]]:
+    """Return the last name and the text of each value, by a path such as ".attempt.phase".
 
-
-def flat_paths(named: Mapping[str, Any], is_users: Callable[[type], bool]) -> dict[str, str]:
-    """Return the path to each name of `flat_texts`, such as ".attempt.phase" for "phase"."""
-    return {name: path for name, path, _ in _fields(named, is_users)}
+    The fields of the user's objects and dicts are among them.
+    """
+    return {
+        path: (name, value_text(value, owner)) for name, path, value in _fields(named, is_users)
+    }
 
 
 def _fields(

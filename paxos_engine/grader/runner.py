@@ -36,8 +36,7 @@ from paxos_engine.grader.object_text import (
     MAX_TEXT,
     attribute_texts,
     error_text,
-    flat_paths,
-    flat_texts,
+    flat_fields,
     value_text,
 )
 from paxos_engine.grader.objects import ObjectCodec, attributes
@@ -273,11 +272,10 @@ class Runner:
                 self._object = next(iter(frames[-1].f_locals.values()), None)
             scope = frames[0].f_locals if frames else {}
             variables = {name: value for name, value in scope.items() if value is not self._object}
-            local = flat_texts(variables, self._modules.defines, self._object)
-            own = flat_texts(attributes(self._object), self._modules.defines, self._object)
-            paths = flat_paths(attributes(self._object), self._modules.defines)
+            local = dict(flat_fields(variables, self._modules.defines, self._object).values())
+            own = flat_fields(attributes(self._object), self._modules.defines, self._object)
             counts = (len(self._sent), self._saves)
-            moments.append(Moment(line, len(frames), local, own, paths, *counts, results.copy()))
+            moments.append(Moment(line, len(frames), local, own, *counts, results.copy(), {}, {}))
             results.clear()
 
         def probe(frame: FrameType, is_return: bool, result: object) -> None:

@@ -125,21 +125,24 @@ class Moment(NamedTuple):
         line: the line; 0 for the end of the call.
         depth: how many of the user's functions are running.
         variables: the local variables, and the attributes of the objects among them.
-        attributes: those of the node, and of the user's objects in it, by their last name.
-        paths: the path from `self` to each of those, such as ".attempt.phase".
+        fields: the last name and the value of each attribute of the node, and of the user's
+            objects in it, by a path such as ".attempt.phase".
         sends: how many messages have left.
         saves: how often `node.save` has been called.
         results: what functions have returned since the line before, by depth, innermost first.
+        attributes: the values of `fields` by their last name, once `name_fields` has chosen them.
+        paths: the path of each of those.
     """
 
     line: int
     depth: int
     variables: dict[str, str]
-    attributes: dict[str, str]
-    paths: dict[str, str]
+    fields: dict[str, tuple[str, str]]
     sends: int
     saves: int
     results: dict[int, str]
+    attributes: dict[str, str]
+    paths: dict[str, str]
 
     @property
     def result(self) -> str:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from paxos_engine.grader.blame.namesakes import name_fields
 from paxos_engine.grader.blame.statements import Statement, Statements, is_attribute
 from paxos_engine.grader.counterexample import Played, rank_of
 from paxos_engine.grader.messages import CRASH, Message, Number, number_text
@@ -82,10 +83,13 @@ class ExecutionTrace:
         self._played = played
         self._statements = Statements(program.sources)
         self.points: list[Point] = []
-        self._add(0, program.moments(program.blank(rank_of(node), acceptors), CRASH))
+        calls = {0: program.moments(program.blank(rank_of(node), acceptors), CRASH)}
         for step, turn in enumerate(played, 1):
             if turn.move.node == node:
-                self._add(step, program.moments(turn.before, turn.move.input))
+                calls[step] = program.moments(turn.before, turn.move.input)
+        name_fields([*itertools.chain.from_iterable(calls.values())], self._statements)
+        for step, moments in calls.items():
+            self._add(step, moments)
 
     def _add(self, step: int, moments: list[Moment]) -> None:
         for before, after in itertools.pairwise(moments):
@@ -364,6 +368,11 @@ class ExecutionTrace:
                 point,
             )
         return None
+
+    def is_flag_of(self, check: Point, test: Point) -> bool:
+        """Return whether `check` only looks at a flag, which holds the outcome of `test`."""
+        flags = self._statements.decided_by(test.statement)
+        return not check.statement.compares and not flags.isdisjoint(check.statement.reads)
 
     def constants(self, point: Point) -> Iterator[tuple[int, int]]:
         """Yield the line and value of each named integer that a statement reads."""

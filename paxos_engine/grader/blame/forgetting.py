@@ -94,7 +94,12 @@ def _is_restored_from_next_save(evidence: Evidence, said: Sent, lost: dict[str, 
         given = given._replace(number=higher)
     next_step = evidence.program.step(step.after, given)
     restart = evidence.program.moments(next_step.after, CRASH)
-    return bool(restart) and any(restart[-1].attribute(name) == lost[name] for name in lost)
+    ran = evidence.trace(said.node).of(said.step)
+    if not (restart and ran):
+        return False
+    paths = ran[-1].after.paths
+    restored = {path: text for path, (_, text) in restart[-1].fields.items()}
+    return any(restored.get(paths.get(name[1:], name)) == lost[name] for name in lost)
 
 
 def failed_restart(evidence: Evidence, failure: Cause) -> Cause | None:

@@ -120,6 +120,11 @@ class Statements:
         }
         return next(iter(found.values())) if len(found) == 1 else None
 
+    def decided_by(self, test: Statement) -> set[str]:
+        """Return the names that a statement sets, and that those do which it guards."""
+        guarded = [other for other in self._by_line.values() if other.guard == test.line]
+        return test.writes.union(*(other.writes for other in guarded))
+
     def _add_children(self, parent: ast.AST, function: str, guard: int) -> None:
         for node in ast.iter_child_nodes(parent):
             if isinstance(node, ast.FunctionDef):

@@ -143,6 +143,8 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
         if cause := cause or _uncounted(evidence, stall, attempt, trace):
             return cause
         stall = _with_awaited_answers(evidence, stall, attempt)
+    if stall.kind == "large quorum" and quorum and test and trace.is_flag_of(test, quorum):
+        return stall._replace(lines=lines_of(quorum, test))
     if test and (cause := _behind_test(evidence, stall, trace, test)):
         return cause
     return stall._replace(lines=lines_of(test, *sends) or lines_of(*points[-1:]))
@@ -224,6 +226,7 @@ def _uncounted(
                 is_again
                 and is_counted
                 and not point.changed
+                and is_counted.isdisjoint(changed_by(trace.with_calls(point)))
                 and sender != evidence.move(earlier).sender
             ):
                 text = f"{stall.text}, since the answer of {sender} adds nothing to its count"
