@@ -128,6 +128,8 @@ def _own_methods(variant: Variant, moves: Moves) -> dict[CodeType, bool]:
     for kind in (*own_classes(variant), *learners):
         is_one_instance = issubclass(kind, _ONE_INSTANCE_CLASSES)
         for name, member in vars(kind).items():
+            if name == "__annotate_func__":  # Python's own, for the annotations
+                continue
             function = member.fget if isinstance(member, property) else member
             function = getattr(function, "__wrapped__", function)  # such as a static method
             is_override = any(hasattr(base, name) for base in kind.__bases__)

@@ -22,6 +22,7 @@ from paxos_engine.simulation.exhaustive.moves import Bounds
 from paxos_engine.simulation.exhaustive.rolestate import frozen
 from paxos_engine.simulation.exhaustive.search import Search
 from paxos_engine.simulation.exhaustive.steps import SearchRefused
+from paxos_engine.variants.exhaustive import unexercised_code
 from tests.skips import needs_dev_extra
 
 
@@ -180,6 +181,13 @@ def test_the_lab_undoes_a_move_under_a_typed_variant(typed):
     lab.role("A1").extra["a"].count += 1
     lab.undo()
     assert lab.role("A1").extra["a"].count == 7
+
+
+def test_annotations_are_no_code_that_the_search_has_to_run(typed):
+    variant = load_variant(typed).classes
+    search = Search(Bounds(acceptors=2, rounds=1, rules=variant))
+    search.run()
+    assert unexercised_code(variant, search.moves) == "it never runs mine.py:23, in plot"
 
 
 @pytest.mark.slow
