@@ -1,5 +1,6 @@
 """Grades a file in this worker. The page ends the worker if the user's code does not return."""
 
+import re
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
@@ -32,6 +33,8 @@ NEEDS: Final = {
     Level.PROGRESS: "progress",
 }
 """What a file lacks if it misses each level."""
+
+_LAZY_IMPORT: Final = re.compile(r"(?m)^[ \t]*lazy[ \t]+(import|from)\b")
 
 REPORTED_CALLS: Final = 100
 """A line is reported only in its first calls, because a message takes longer than most calls."""
@@ -90,6 +93,8 @@ def grade(source: str, send: Send, *, with_level: bool = False) -> GradeReport |
         line = report.place and report.place.line
     except CodeError as error:
         text = f"The code cannot be loaded: {visible(str(error), full=True)}"
+        if "SyntaxError" in text and _LAZY_IMPORT.search(source):
+            text += ". This page runs Python 3.14, which has no lazy imports: delete the word lazy"
         send("verdict", {"text": text, "line": error.line})
     except GraderError as error:
         text = f"The grader has failed, which says nothing about the code: {error}"

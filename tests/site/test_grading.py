@@ -46,6 +46,16 @@ def test_a_file_without_a_report_gets_a_sentence(tmp_path, monkeypatch, error, s
     assert sent["verdict"].get("line") == line
 
 
+@pytest.mark.parametrize(("source", "is_told"), [("lazy import json", True), ("lazy = (", False)])
+def test_the_page_says_that_its_python_has_no_lazy_imports(tmp_path, monkeypatch, source, is_told):
+    monkeypatch.chdir(tmp_path)
+    error = CodeError("line 1: SyntaxError: invalid syntax", 1)
+    monkeypatch.setattr(grading, "Program", Mock(side_effect=error))
+    sent = {}
+    grading.grade(source, sent.__setitem__)
+    assert sent["verdict"]["text"].endswith("delete the word lazy") == is_told
+
+
 def test_the_level_rests_on_the_search_that_gave_the_verdict(tmp_path, monkeypatch):
     """A second search finds its steps memoised, so it could end differently."""
     monkeypatch.chdir(tmp_path)
