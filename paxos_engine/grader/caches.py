@@ -27,7 +27,7 @@ class CacheInfo(NamedTuple):
 
 
 class Caches:
-    """Replaces `functools.lru_cache`, on which `functools.cache` builds, and wraps `cached_property`.
+    """Replaces `functools.lru_cache`, on which `cache` builds, and wraps `cached_property`.
 
     Args:
         modules: tells the user's functions from those of libraries, which keep the real cache.

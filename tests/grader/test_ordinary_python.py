@@ -164,10 +164,11 @@ def test_it_needs_no_file_that_it_can_write(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_what_the_grader_cannot_copy_is_no_verdict(tmp_path: Path) -> None:
-    done = call("grade", str(write(tmp_path, {TIMEOUT_BODY: "self.x = (x for x in ())"})), "--json")
+@pytest.mark.parametrize("value", ["(x for x in ())", "__import__('itertools').cycle('ab')"])
+def test_what_the_grader_cannot_copy_is_no_verdict(tmp_path: Path, value: str) -> None:
+    done = call("grade", str(write(tmp_path, {TIMEOUT_BODY: f"self.x = {value}"})), "--json")
     assert (done.returncode, json.loads(done.stdout)["verdict"]) == (70, "error")
-    assert "it cannot copy self.x (line 46)" in done.stderr
+    assert "it cannot copy self.x (line 46), so keep plain data there" in done.stderr
     assert done.stderr.count("\n") == 1
 
 
