@@ -179,7 +179,7 @@ def _discard(spec: ClusterSpec, leaders: Nodes) -> Iterator[Step]:
         "choose the leader whose answers your programs have got, and keep it running: that is the"
         " primary only if there has been no takeover since"
     )
-    yield Step("give each other leader the same code, settings and version of Python")
+    yield Step("give each other leader the same code and settings")
     if not spec.machine:  # a user's would refuse to start, because it has stored its results
         yield Step("if they then agree, skip the other steps")
     # Before the process ends, or `up` would start it from that disk again.

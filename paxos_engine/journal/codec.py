@@ -43,8 +43,8 @@ class JournalError(ValueError):
 def version_error(detail: object) -> JournalError:
     """Return the error for recorded inputs that this version cannot replay."""
     return JournalError(
-        "this version cannot replay the recording: another version of paxos-tui or of Python wrote"
-        f" it, or it was edited ({detail!s:.80}); read_trace still reads its events"
+        "this version cannot replay the recording: another version wrote it, or it was edited"
+        f" ({detail!s:.80}); read_trace still reads its events"
     )
 
 

@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple, Protocol
 
-from paxos_engine.journal.blocks import VERBATIM, Stamps, decode_verbatim, without_sentences
+from paxos_engine.journal.blocks import VERBATIM, Stamps, decode_verbatim, is_as_recorded
 from paxos_engine.journal.codec import NodeInput, version_error
 from paxos_engine.journal.input_queue import NodeCheckpoint
 from paxos_engine.journal.replay_node import ReplayNode
@@ -133,7 +133,7 @@ class JournalReplay:
                         return  # the journal ends in the middle of this node's turn
                     node = self.nodes[index].role.name
                     event = replayed
-                    if hashes and hash(without_sentences(event)) != hashes[seq - stamps.first]:
+                    if hashes and not is_as_recorded(event, hashes[seq - stamps.first]):
                         raise version_error(f"{node} does something else at event {seq:,}")
                 if seq >= first:
                     self.seq = seq

@@ -27,10 +27,10 @@ class _StoredLeader(NamedTuple):
     records: list[Record]
 
     @property
-    def snapshot(self) -> tuple[int, str]:
-        """The instance and the state hash from which it starts."""
+    def snapshot(self) -> tuple[int, str, str]:
+        """The instance, the state hash and the last old hash from which it starts."""
         snapshots = [record.snapshot for record in self.records if type(record) is SnapshotRecord]
-        return max(((snapshot.applied, snapshot.state) for snapshot in snapshots), default=(0, ""))
+        return max(((it.applied, it.state, it.old_hash) for it in snapshots), default=(0, "", ""))
 
     @property
     def last_round(self) -> int:
@@ -38,7 +38,7 @@ class _StoredLeader(NamedTuple):
 
     def reaches(self, instance: int) -> bool:
         """Return whether it has the whole history up to `instance`."""
-        base, _ = self.snapshot
+        base, *_ = self.snapshot
         chosen = {record.instance for record in self.records if type(record) is ChosenRecord}
         return chosen.issuperset(range(base + 1, instance + 1))
 
@@ -59,7 +59,7 @@ def align_leaders(disks: Iterable[Disk]) -> None:
                 leaders.append(_StoredLeader(disk, disk.records()))
     if not leaders:
         return
-    newest, _ = max(leader.snapshot for leader in leaders)
+    newest, *_ = max(leader.snapshot for leader in leaders)
     complete = [leader for leader in reversed(leaders) if leader.reaches(newest)]
     source = max(complete, key=lambda leader: leader.last_round)
     history = [record for record in source.records if isinstance(record, _HISTORY)]

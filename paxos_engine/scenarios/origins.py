@@ -33,6 +33,7 @@ from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.recording.json_codec import TraceFormatError
 from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.version import TRACE_VERSION
 
 LAB_COMMAND: Final = "paxos-tui lab"
 
@@ -81,6 +82,7 @@ class Origin:
         """Return the run's header, as that of the lab or scenario that goes on under `rules`."""
         first = self.entries[0]
         fields = {"command": command, "is_scripted": True, "has_wrong_rule": has_wrong_rule}
+        fields["version"] = TRACE_VERSION  # an earlier release may have recorded only its start
         if rules.is_variant:
             with contextlib.suppress(VariantError):  # the switch to such a variant says why
                 quorum = quorum_sizes(replace(self.cut.config, rules=rules.classes))

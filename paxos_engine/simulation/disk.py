@@ -167,7 +167,8 @@ class SimulatedDisk(BufferedDisk):
 
     def _image(self) -> bytes:
         mark = self.mark - sum(len(batch) for batch in self._batches)
-        header = FileHeader("simulated", self._node, mark, len(self._checkpoint)).pack()
+        # `flip_bit` goes by the log's length, so stored runs need a header of the same size.
+        header = FileHeader("test", self._node, mark, len(self._checkpoint)).pack()
         batches = [*([self._checkpoint] if self._checkpoint else []), *self._batches]
         parts = [header]
         frames = 0

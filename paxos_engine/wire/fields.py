@@ -8,6 +8,7 @@ from collections.abc import Callable
 from functools import lru_cache
 from typing import Any, Final
 
+from paxos_engine.roles.history.state_hash import OLD_BYTES, PORTABLE_BYTES
 from paxos_engine.roles.values import MAX_INSTANCE, MAX_ROUND, ProposalNumber
 
 MAX_RANK: Final = 1_000
@@ -130,7 +131,8 @@ def read_first(raw: Any) -> int:
 def read_state(raw: Any) -> str:
     """Return the hash of a state, or raise WireError."""
     state = read_text(raw)
-    if len(state) != 16 or set(state) - set("0123456789abcdef"):
+    has_length = len(state) in (2 * OLD_BYTES, 2 * PORTABLE_BYTES)
+    if not has_length or set(state) - set("0123456789abcdef"):
         raise WireError(f"{short_repr(raw)} is no hash of a state")
     return state
 

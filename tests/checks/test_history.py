@@ -17,8 +17,8 @@ from paxos_engine.checks.history import (
     LearnerCheck,
     ReplyOnceCheck,
 )
-from paxos_engine.roles.events import Applied, Crashed, Restarted, SnapshotMade
-from paxos_engine.roles.values import Batch, Command, commands_of, opening_command
+from paxos_engine.roles.events import Applied, Crashed, Header, Restarted, SnapshotMade
+from paxos_engine.roles.values import ORDERED_SESSION, Batch, Command, commands_of, opening_command
 from tests.checks.histories import QUORUMS, History, cmd, n, rules
 
 X = cmd("x", 1)
@@ -124,6 +124,38 @@ def test_hashes_count_before_a_new_character_and_after_an_old_one() -> None:
     assert applying(history.apply("L2", 1, old, state="other")) == {SAME_PREFIX}
 
 
+def test_hashes_count_after_an_emoji_that_every_python_knows() -> None:
+    thanks = cmd("\U0001f44d", 1)
+    history = History().apply("L1", 1, thanks).apply("L2", 1, thanks, "other")
+    assert applying(history) == {SAME_PREFIX}
+
+
+@pytest.mark.parametrize("states", [("1" * 18, "2" * 18), ("1" * 18, "other"), ("other", "1" * 18)])
+def test_a_portable_hash_counts_after_any_character(states) -> None:
+    history = History().apply("L1", 1, cmd(HEART, 1)).apply("L2", 1, cmd(HEART, 1))
+    history.apply("L1", 2, Y, states[0]).apply("L2", 2, Y, states[1])
+    assert applying(history) == {SAME_PREFIX}
+
+
+@pytest.mark.parametrize(
+    ("header", "states", "counts"),
+    [
+        ({"version": 3, "ports": {}}, ("1" * 16, "2" * 16), False),
+        ({"version": 3, "ports": {}}, ("1" * 18, "2" * 18), True),
+        ({"version": 2, "ports": {}}, ("1" * 16, "2" * 16), True),
+        ({"version": 2, "ports": {}}, ("1" * 16, "f" * 16), False),
+        ({"version": 2, "ports": {}}, ("f" * 16, "1" * 16), False),
+        ({"version": 3}, ("1" * 16, "2" * 16), True),
+    ],
+    ids=["upgraded", "portable", "of 2.x", "unknown", "first unknown", "of another program"],
+)
+def test_which_hashes_count_in_a_trace_that_begins_late(header, states, counts) -> None:
+    history = History().emit("", Header(("A1",), ("L1", "L2"), (1, 1), "multi", 0, {}, **header))
+    for leader, state in zip(("L1", "L2"), states, strict=True):
+        history.emit(leader, SnapshotMade("installed", 5, "earlier", 10)).apply(leader, 6, X, state)
+    assert applying(history) == ({SAME_PREFIX} if counts else set())
+
+
 def test_a_command_that_is_applied_in_two_instances_is_caught() -> None:
     assert applying(History().apply("L1", 1, X).apply("L1", 2, X)) == {APPLIED_ONCE}
 
@@ -136,7 +168,7 @@ FIRST, SECOND, THIRD = (Command("C1", sequence, "x", 1, session=1) for sequence 
 
 
 def session(in_order: bool) -> History:
-    return History().apply("L1", 1, opening_command("C1", in_order))
+    return History().apply("L1", 1, opening_command("C1", ORDERED_SESSION if in_order else 0))
 
 
 @pytest.mark.parametrize(("in_order", "broken"), [(True, {SUBMISSION_ORDER}), (False, set())])

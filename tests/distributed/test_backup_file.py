@@ -142,7 +142,7 @@ def test_any_records_with_a_valid_checksum_are_restored_or_refused(seeds: range)
         (written() * 2, "more data follows its end"),
         (written().replace(b"\n", b"\r\n"), "changed its line endings"),
         (written().replace(b"incr", b"decr"), "do not match its checksum"),
-        (file_format.MAGIC + b"3\nanything", "has format 3"),
+        (file_format.MAGIC + b"4\nanything", "has format 4"),
         (written([StateReached(3, b"[]")]), "restore() failed at instance 3"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",

@@ -153,7 +153,7 @@ log.PREHASH_LENGTH = 1
 """
 
 
-def test_the_store_answers_although_the_hashes_differ_as_under_two_pythons(tmp_path, monkeypatch):
+def test_leaders_of_the_store_that_differ_stop_commands_too(tmp_path, monkeypatch):
     (tmp_path / "sitecustomize.py").write_text(OTHER_HASH)
     with ExitStack() as stack:
         first, rest = start_machines(tmp_path, stack, "L1", "L2 A1 C1", acceptors=1, clients=1)
@@ -162,11 +162,8 @@ def test_the_store_answers_although_the_hashes_differ_as_under_two_pythons(tmp_p
         first.up()
         assert answer(rest, "incr n") == "1"
         rest.wait_until_applied(2)
-        differed_at = rest.status("L1").clock
-        wait_for(lambda: min(rest.status("C1").heard_at.values()) > differed_at)
-        assert answer(rest, "incr n") == "2"
-        status = run("status", rest.directory)
-        assert (status.exit_code, "The cluster can choose" in status.stdout) == (1, True)
+        wait_for(lambda: rest.status("C1").difference)
+        assert_refused(rest)
 
 
 @contextmanager

@@ -56,7 +56,7 @@ def refusal(*command):
     assert refused.returncode == 2
     (line,) = refused.stderr.splitlines()
     assert re.search(
-        f"Till now gives other results.*versions of Python.*order of a set.*{ACCEPT}$", line
+        f"Till now gives other results.*version of Python.*order of a set.*{ACCEPT}$", line
     )
 
 

@@ -158,5 +158,5 @@ def test_a_diverging_replay_is_detected(tmp_path: Path) -> None:
     text = path.read_text(encoding="utf-8")
     other.write_text(text.replace('"reason": "takeover"', '"reason": "whim"'), encoding="utf-8")
     past = read_past(other)
-    with pytest.raises(JournalError, match=r"another version.*Python.*does something else"):
+    with pytest.raises(JournalError, match=r"another version.*does something else"):
         past.roles(sum(1 for _ in read_trace(other)) - 1)

@@ -24,7 +24,14 @@ from paxos_engine.roles.messages import (
     Request,
 )
 from paxos_engine.roles.network.coalesce import coalesce
-from paxos_engine.roles.values import MAX_BATCH, NOOP, Command, ProposalNumber
+from paxos_engine.roles.values import (
+    MAX_BATCH,
+    NOOP,
+    PORTABLE_HASH,
+    Command,
+    ProposalNumber,
+    opening_command,
+)
 from tests.roles.by_hand import ONE, claiming, give, promise, restored, sent
 
 RIVAL = ProposalNumber(0, 2)
@@ -68,7 +75,8 @@ def test_a_reply_or_redirect_for_another_client_changes_nothing(other: str) -> N
 def test_a_client_opens_one_new_session_when_its_own_has_expired() -> None:
     client = client_with("a", "b")
     give(client, "L2", Reply("C1", 1, 5, EXPIRED, "unknown"))
-    assert sent(client.submit("c", 0.0)[1], Request) == {"L2": Request(OPEN)}
+    opening = opening_command("C1", PORTABLE_HASH)
+    assert sent(client.submit("c", 0.0)[1], Request) == {"L2": Request(opening)}
     assert give(client, "L2", Reply("C1", 0, 9, "session 9")).events == [SessionOpened("C1", 9)]
     give(client, "L2", Reply("C1", 2, 6, EXPIRED, "unknown"))  # of the old session
     assert sent(client.submit("d", 0.0)[1], Request)["L2"].command.session == 9

@@ -25,33 +25,14 @@ class Loss(NamedTuple):
     reason: str
 
 
-RACE = "When the acceptors resume, both followers claim at once, and the lower may lead briefly."
 RARE_RACE = "Both followers claim in about one run of twenty, as before. Here it is seed 0."
 
 TABLE = {
     Situation(situations.failover): [],
     Situation(situations.failover_with_slow_syncs): [],
-    Situation(situations.failover_during_a_stall): [
-        Loss("loaded", 5, {"takeovers": 1.5}, RACE),
-        Loss("loaded", 5, {"retries": 52}, "Commands are repeated sooner, and so wait less."),
-    ],
-    Situation(situations.failover_late_in_a_stall): [
-        Loss("idle", 5, {"takeovers": 1.5}, RACE),
-        Loss(
-            "idle",
-            5,
-            {"longest_wait": 0.3, "mean_wait": 0.3},
-            "The primary lived well into the stall, so it gets one poll to announce itself.",
-        ),
-    ],
-    Situation(situations.failover_after_a_stall): [
-        Loss(
-            "idle",
-            5,
-            {"longest_wait": 0.5, "mean_wait": 0.5},
-            "This is the usual failover. Revision 5 was already unseating the working primary.",
-        ),
-    ],
+    Situation(situations.failover_during_a_stall): [],
+    Situation(situations.failover_late_in_a_stall): [],
+    Situation(situations.failover_after_a_stall): [],
     Situation(situations.acceptors_stall): [],
     Situation(situations.most_acceptors_stall): [],
     Situation(situations.everything_freezes): [],
@@ -63,7 +44,6 @@ TABLE = {
     Situation(situations.messages_are_lost): [],
     Situation(situations.nothing_happens, DISTANT, warm_up=0): [],
     Situation(situations.failover, DISTANT, warm_up=5): [
-        Loss("loaded", 5, {"takeovers": 1.2}, RARE_RACE),
         Loss("loaded", 6, {"takeovers": 1.2, "retries": 33}, RARE_RACE),
     ],
     Situation(situations.acceptors_stall, DISTANT, warm_up=5): [],

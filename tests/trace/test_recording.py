@@ -239,7 +239,7 @@ def test_the_number_of_an_event_that_is_left_out_is_not_missing() -> None:
         ([to_line(recovered(1))], "line 1: a recording begins with its header"),
         ([b'{"seq": 1, "t": 0, "node": "A1", "event": "hm"}\n'], "begins with its header"),
         ([lines()[0].replace(b"paxos-tui-trace", b"other")], "its format is 'other'"),
-        ([lines()[0].replace(b'"version": 1', b'"version": 3')], "version 3 is newer than 2"),
+        ([lines()[0].replace(b'"version": 1', b'"version": 4')], "version 4 is newer than 3"),
         (
             [lines()[0].replace(b'"everything"', b'"counters"')],
             "its level is 'counters', not everything or protocol",

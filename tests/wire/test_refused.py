@@ -40,7 +40,7 @@ REFUSED: dict[str, tuple[bytes, str]] = {
     "nothing": (b"", "truncated: 0 bytes"),
     "only a head": (heartbeat()[: 1 + MAC_BYTES], "truncated: 17 bytes"),
     "cut short": (heartbeat()[:-1], "the MAC is wrong"),
-    "another version": (forge(version=7), "version 7, and we speak 8"),
+    "another version": (forge(version=8), "version 8, and we speak 9"),
     "a relabelled version": (forge(version=1), "version 1"),
     "another key": (forge(key=b"another"), "the MAC is wrong"),
     "another cluster": (forge(["there", "L1", ["A1"]]), "cluster 'there' is not ours"),

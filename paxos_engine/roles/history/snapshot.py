@@ -45,10 +45,11 @@ class SnapshotBody:
     tail: bytes = b""
 
     @classmethod
-    def of(cls, machine: bytes | bytearray, sessions: Sessions) -> SnapshotBody:
-        """Return the body for a machine's state and the sessions."""
+    def of(cls, machine: bytes | bytearray, sessions: Sessions, old_hash: str = "") -> SnapshotBody:
+        """Return the body for a machine's state, the sessions, and any last old hash."""
         sessions_json = exact_json(sessions.to_plain())
-        return cls(_HEAD, machine, b"%b%b}" % (_MIDDLE, sessions_json))
+        old_hash_json = b', "old_hash": "%b"' % old_hash.encode() if old_hash else b""
+        return cls(_HEAD, machine, b"%b%b%b}" % (_MIDDLE, sessions_json, old_hash_json))
 
     @classmethod
     def parse(cls, data: bytes | memoryview) -> SnapshotBody:
@@ -129,3 +130,8 @@ class Snapshot:
     def sessions(self) -> Sessions:
         """The sessions, as new objects."""
         return Sessions.from_plain(json.loads(self.body.head + self.body.tail)["sessions"])
+
+    @property
+    def old_hash(self) -> str:
+        """See `ReplicatedLog.old_hash`. Raises ValueError or TypeError if it is malformed."""
+        return bytes.fromhex(json.loads(self.body.head + self.body.tail).get("old_hash", "")).hex()
