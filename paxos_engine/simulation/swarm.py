@@ -11,6 +11,7 @@ from typing import Final
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.assembly.variant import Variant
+from paxos_engine.roles.history.store_commands import write_command
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.liveness_plans import for_liveness
@@ -120,9 +121,25 @@ def generate_plan(
     # A variant may answer reads without the log. An ordered session would wait for those for ever.
     if seed % ORDERED_EVERY == ORDERED_EVERY - 1 and not isinstance(rules, Variant):
         plan = with_ordered_bursts(plan, VALUES)
+    plan = _with_conditional_deletes(plan)
     if planner is not None:
         plan = planner.extend(plan)
     return for_liveness(plan) if liveness else plan
+
+
+def _with_conditional_deletes(plan: SimulationPlan) -> SimulationPlan:
+    """Let half of the deletes expect what was last set, or else the result of one `incr`."""
+    rng = random.Random(f"{plan.seed}/deletes")
+    last_set: dict[str, str] = {}
+    commands = list(plan.asks)
+    for index, command in enumerate(commands):
+        match command.value.split():
+            case ["set", key, content]:
+                last_set[key] = content
+            case ["del", key] if rng.choice((False, True)):
+                value = write_command("del", [key, last_set.get(key, "1")])
+                commands[index] = command._replace(value=value)
+    return replace(plan, asks=tuple(commands))
 
 
 def _latency(seed: int, target: str) -> tuple[float, float]:

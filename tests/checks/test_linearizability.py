@@ -418,13 +418,15 @@ def test_the_initial_value_of_a_key_follows_from_dependent_results() -> None:
         ("incr a", "8"),
         ("cas a 3 4", "ok"),
         ("cas a 3 4", "error: a is 5, not 3"),
+        ('del: "a" "2" (1,1)', "ok"),
+        ('del: "a" "2" (1,1)', "error: a is 9, not 2"),
         ("set a 6", "ok"),
     ]
     operations = [
         Operation("C1", n, command, n, n + 1, result, n)
         for n, (command, result) in enumerate(asked)
     ]
-    assert initial_states("a", operations) == [None, "(something)", "1", "7", "3", "5"]
+    assert initial_states("a", operations) == [None, "(something)", "1", "7", "3", "5", "2", "9"]
 
 
 @pytest.mark.parametrize("earlier", [0, 6], ids=["from the start", "after unrecorded commands"])
@@ -455,6 +457,8 @@ def test_every_command_of_the_store_is_linearizable_as_the_store_answers_it(earl
         ('get: "c" (1)', '"1"', '"2"'),
         ('cas: "a b" (none) "x" (3,-,1)', "error: a b is the text (none), not (none)", "ok"),
         ('del: "a b" (3)', "ok", "(none)"),
+        ('del: "c" "1" (1,1)', "ok", "error: c is 2, not 1"),
+        ('del: "c" "2" (1,1)', "error: c is 1, not 2", "ok"),
         ('keys: "" "" (0,0)', 'keys: "a b" "c" (3,1)', 'keys: "a b" (3)'),
         ('keys: "" "" (0,0)', 'more: "a b" (3)', 'more: "c" (1)'),
         ('keys: "a" "" (1,0)', 'keys: "a b" (3)', 'keys: "a" "a b" (1,3)'),

@@ -43,8 +43,11 @@ class CommandLineStore:
         code, text = self._submit("get", key)
         return {0: text, 5: None}[code]
 
-    def delete(self, key: str) -> bool:
-        """Return whether the key was there."""
+    def delete(self, key: str, *old: str) -> bool:
+        """Return whether the key was deleted. With `old`, the exit code must say so."""
+        if old:
+            code, _ = self._submit("del", key, *old)
+            return {0: True, 3: False}[code]
         return self._submit("del", key) == (0, "ok")
 
     def incr(self, key: str) -> int:
@@ -64,10 +67,24 @@ class CommandLineStore:
         return json.loads(run("submit", self._directory, "--json", "--", "keys", prefix).stdout)
 
 
-def compare_one_call(store: Store | CommandLineStore, model: dict[str, str], rng: random.Random):
-    key = rng.choice([any_text(rng), *list(model)[-3:]])
-    text = any_text(rng)
-    match rng.choice(["set", "set", "get", "delete", "incr", "cas", "cas", "keys"]):
+def any_argument(rng: random.Random) -> str:
+    """Return a text that a process can get as an argument."""
+    return any_text(rng).replace("\0", "")
+
+
+def compare_conditional_delete(store, model: dict[str, str], key: str, old: str) -> None:
+    if old == "(none)" and isinstance(store, CommandLineStore):
+        assert store.refuses("del", key, old)
+        return
+    assert store.delete(key, old) is (model.get(key) == old)
+    if model.get(key) == old:
+        del model[key]
+
+
+def compare_one_call(store, model: dict[str, str], rng: random.Random, draw=any_text):
+    key = rng.choice([draw(rng), *list(model)[-3:]])
+    text = draw(rng)
+    match rng.choice(["set", "set", "get", "delete", "delete if", "incr", "cas", "cas", "keys"]):
         case "set":
             store.set(key, text)
             model[key] = text
@@ -75,6 +92,8 @@ def compare_one_call(store: Store | CommandLineStore, model: dict[str, str], rng
             assert store.get(key) == model.get(key)
         case "delete":
             assert store.delete(key) is (model.pop(key, None) is not None)
+        case "delete if":
+            compare_conditional_delete(store, model, key, rng.choice([model.get(key, text), text]))
         case "incr" if re.fullmatch("-?[0-9]+", model.get(key, "0")):
             model[key] = str(int(model.get(key, "0")) + 1)
             assert store.incr(key) == int(model[key])
@@ -84,7 +103,7 @@ def compare_one_call(store: Store | CommandLineStore, model: dict[str, str], rng
         case "cas" if text == "(none)" and isinstance(store, CommandLineStore):
             assert store.refuses("cas", key, model.get(key, "(none)"), text)
         case "cas":
-            old = rng.choice([None, model.get(key), any_text(rng)])
+            old = rng.choice([None, model.get(key), draw(rng)])
             if old == "(none)" and isinstance(store, CommandLineStore):
                 old = None
             assert store.cas(key, old, text) is (model.get(key) == old)
@@ -130,7 +149,7 @@ def test_a_connection_and_the_command_line_agree_with_a_dict(tmp_path: Path) -> 
             assert contents(stores[0]) == contents(stores[1]) == model
             assert start == 0 or isinstance(connection.subscribe().get(TIMEOUT), StateReached)
             for _ in range(200):
-                compare_one_call(rng.choice(stores), model, rng)
+                compare_one_call(rng.choice(stores), model, rng, any_argument)
             with pytest.raises(ValueError, match="Store"):
                 connection.submit("SET a 1")
             assert connection.submit(b"set a 1").result(TIMEOUT).result == "ordered"

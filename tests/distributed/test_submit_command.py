@@ -58,8 +58,8 @@ def test_content_is_stored_as_given(directory: Path, arguments: str, content: st
     ("arguments", "reason"),
     [
         ('cas k "a b"', "NEW is missing"),
-        ("cas lock me (none)", "release a lock with cas KEY OWNER free"),
-        ("'cas lock me (none)'", "release a lock with cas KEY OWNER free"),
+        ("cas lock me (none)", "write del KEY OLD"),
+        ("'cas lock me (none)'", "write del KEY OLD"),
         ("get a b", "too many words"),
         ("keys a b", "too many words: write keys [PREFIX]"),
         ("set x = 1", "leave out the ="),

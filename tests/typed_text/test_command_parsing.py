@@ -66,7 +66,7 @@ def test_words_from_a_shell_are_kept_exactly() -> None:
         verb, count = rng.choice([("SET", 2), ("get", 1), ("del", 1), ("incr", 1), ("cas", 3)])
         words = [any_text(rng) for _ in range(count)]
         if verb == "cas" and words[2] == "(none)":
-            with pytest.raises(ValueError, match="cas KEY OWNER free"):
+            with pytest.raises(ValueError, match="write del KEY OLD"):
                 parse_words([verb, *words])
             continue
         read, *arguments = read_command(parse_words([verb, *words]))

@@ -68,7 +68,7 @@ def stored(value: str) -> dict[str, str]:
         ('set k "{"a": 1}"', "quotes cannot be nested"),
         ('set k "a ""q"" b"', "quotes cannot be nested"),
         ("set k 'it's'", "quotes cannot be nested"),
-        ('cas "my lock" me (none)', "release a lock with cas KEY OWNER free"),
+        ('cas "my lock" me (none)', "write del KEY OLD"),
     ],
 )
 def test_an_ambiguous_line_is_refused(line: str, reason: str) -> None:
