@@ -18,11 +18,11 @@ PLATFORM: Final = "pyemscripten_2026_0_wasm32"
 
 NPM: Final = {
     "pyodide": PYODIDE,
-    "@xterm/xterm": "5.5.0",  # as in `serve`: later ones lack the canvas renderer
-    "@xterm/addon-canvas": "0.7.0",
-    "@xterm/addon-clipboard": "0.1.0",
-    "@xterm/addon-fit": "0.10.0",
-    "@xterm/addon-unicode11": "0.8.0",
+    "@xterm/xterm": "6.0.0",
+    "@xterm/addon-clipboard": "0.2.0",
+    "@xterm/addon-fit": "0.11.0",
+    "@xterm/addon-unicode11": "0.9.0",
+    "@xterm/addon-webgl": "0.19.0",
     "js-base64": "3.9.13",  # for its licence: the clipboard add-on contains it
     "@fontsource-variable/roboto-mono": "5.3.1",
     "ace-builds": "1.45.2",

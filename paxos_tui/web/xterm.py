@@ -12,7 +12,7 @@ FONT: Final = _STATIC / "fonts" / "RobotoMono-VariableFont_wght.ttf"
 
 _THEIR_PAGE: Final = b"class w{constructor(e,t){this.element=e,this.ping="
 _EXPORTS: Final = (
-    b"window.xterm={Terminal:v.Terminal,FitAddon:g.FitAddon,RendererAddon:m.CanvasAddon,"
+    b"window.xterm={Terminal:v.Terminal,FitAddon:g.FitAddon,WebglAddon:p.WebglAddon,"
     b"Unicode11Addon:C.Unicode11Addon,ClipboardAddon:b.ClipboardAddon}})()})();"
 )
 

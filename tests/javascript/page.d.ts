@@ -4,8 +4,8 @@ interface XtermClasses {
   Terminal: typeof import("@xterm/xterm").Terminal;
   ClipboardAddon: typeof import("@xterm/addon-clipboard").ClipboardAddon;
   FitAddon: typeof import("@xterm/addon-fit").FitAddon;
-  RendererAddon: typeof import("@xterm/addon-canvas").CanvasAddon;
   Unicode11Addon: typeof import("@xterm/addon-unicode11").Unicode11Addon;
+  WebglAddon: typeof import("@xterm/addon-webgl").WebglAddon;
 }
 
 interface Window {
@@ -15,10 +15,10 @@ interface Window {
   // In the site.
   explainMissingFile?: () => Promise<string>; // from startup.js, unless the host forbids that
   Terminal: XtermClasses["Terminal"];
-  CanvasAddon: typeof import("@xterm/addon-canvas");
   ClipboardAddon: typeof import("@xterm/addon-clipboard");
   FitAddon: typeof import("@xterm/addon-fit");
   Unicode11Addon: typeof import("@xterm/addon-unicode11");
+  WebglAddon: typeof import("@xterm/addon-webgl");
 }
 
 declare const ace: typeof import("ace-builds");

@@ -37,7 +37,34 @@ export function shareScrolling(terminal, element) {
     },
     { capture: true, passive: true },
   );
+  scrollByPixels(terminal, element);
   scrollBySwiping(terminal, element, takesSwipes);
+}
+
+/**
+ * Scrolls one step for the height of a row. xterm.js 6 would slow a trackpad to 0.3 of that.
+ * @param {Terminal} terminal
+ * @param {HTMLElement} element
+ */
+function scrollByPixels(terminal, element) {
+  let rows = 0;
+  terminal.attachCustomWheelEventHandler((event) => {
+    if (event.deltaMode !== WheelEvent.DOM_DELTA_PIXEL || event.shiftKey) return true;
+    rows += (event.deltaY * terminal.rows) / element.clientHeight;
+    if (Math.abs(rows) >= 1) sendStep(terminal, Math.sign(rows), event);
+    rows %= 1;
+    return false;
+  });
+}
+
+/**
+ * @param {Terminal} terminal
+ * @param {number} deltaY 1 for down, -1 for up
+ * @param {MouseEvent} place
+ */
+function sendStep(terminal, deltaY, { clientX, clientY }) {
+  const step = { deltaY, deltaMode: WheelEvent.DOM_DELTA_LINE, clientX, clientY };
+  terminal.element?.dispatchEvent(new WheelEvent("wheel", step));
 }
 
 /**
@@ -61,14 +88,7 @@ function scrollBySwiping(terminal, element, takesSwipes) {
     while (sentSteps !== steps) {
       const deltaY = Math.sign(steps - sentSteps);
       sentSteps += deltaY;
-      terminal.element?.dispatchEvent(
-        new WheelEvent("wheel", {
-          deltaY,
-          deltaMode: WheelEvent.DOM_DELTA_LINE,
-          clientX: start.clientX,
-          clientY: start.clientY,
-        }),
-      );
+      sendStep(terminal, deltaY, start);
     }
   });
 }

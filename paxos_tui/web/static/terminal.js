@@ -36,11 +36,15 @@ export async function openTerminal(element, xterm, exit) {
   terminal.unicode.activeVersion = "11";
   /** @type {import("@xterm/addon-clipboard").IClipboardProvider} */
   const clipboard = { readText: () => "", writeText: (_, text) => void copy(text) };
-  // @ts-expect-error: the add-on's types lack its first argument, the codec.
   terminal.loadAddon(new xterm.ClipboardAddon(undefined, clipboard));
   terminal.open(element);
-  if (canReadCanvas()) terminal.loadAddon(new xterm.RendererAddon());
-  keepFitted(terminal, element, new xterm.FitAddon());
+  const fit = keepFitted(terminal, element, new xterm.FitAddon());
+  try {
+    if (canReadCanvas()) terminal.loadAddon(webglRenderer(xterm, fit));
+  } catch (error) {
+    console.warn(error); // without WebGL, xterm.js draws with elements
+  }
+  fit();
   keepFocus(terminal);
   shareKeys(terminal, element, exit);
   selectByDragging(terminal, element);
@@ -56,7 +60,21 @@ export function download({ name, text }) {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
-// The faster renderers read their glyphs back from a canvas, which privacy settings scramble.
+/**
+ * Returns a renderer that steps aside if the browser takes WebGL away.
+ * @param {XtermClasses} xterm
+ * @param {() => void} fit called then, since the other renderer's cells have another size
+ */
+function webglRenderer(xterm, fit) {
+  const addon = new xterm.WebglAddon();
+  addon.onContextLoss(() => {
+    addon.dispose();
+    fit();
+  });
+  return addon;
+}
+
+// The WebGL renderer reads its glyphs back from a canvas, which privacy settings scramble.
 function canReadCanvas() {
   const colour = [32, 96, 160, 255];
   try {
@@ -73,7 +91,7 @@ function canReadCanvas() {
 }
 
 /**
- * Fills the element, in the size of font that page.css gives it.
+ * Keeps the element filled, in the font size of page.css. Returns the function that fits it.
  * @param {Terminal} terminal
  * @param {HTMLElement} element
  * @param {FitAddon} addon
@@ -87,8 +105,8 @@ function keepFitted(terminal, element, addon) {
     terminal.resize(Math.max(cols || 0, MIN_SIZE.cols), Math.max(rows || 0, MIN_SIZE.rows));
   };
   terminal.loadAddon(addon);
-  fit();
   new ResizeObserver(fit).observe(element);
+  return fit;
 }
 
 /** @param {Terminal} terminal */
