@@ -40,7 +40,12 @@ export async function openTerminal(element, xterm, exit) {
   terminal.open(element);
   const fit = keepFitted(terminal, element, new xterm.FitAddon());
   try {
-    if (canReadCanvas()) terminal.loadAddon(webglRenderer(xterm, fit));
+    const webgl = new xterm.WebglAddon();
+    webgl.onContextLoss(() => {
+      webgl.dispose();
+      fit(); // each renderer has its own size of cells
+    });
+    if (canReadCanvas()) terminal.loadAddon(webgl);
   } catch (error) {
     console.warn(error); // without WebGL, xterm.js draws with elements
   }
@@ -60,34 +65,15 @@ export function download({ name, text }) {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
-/**
- * Returns a renderer that steps aside if the browser takes WebGL away.
- * @param {XtermClasses} xterm
- * @param {() => void} fit called then, since the other renderer's cells have another size
- */
-function webglRenderer(xterm, fit) {
-  const addon = new xterm.WebglAddon();
-  addon.onContextLoss(() => {
-    addon.dispose();
-    fit();
-  });
-  return addon;
-}
-
 // The WebGL renderer reads its glyphs back from a canvas, which privacy settings scramble.
 function canReadCanvas() {
   const colour = [32, 96, 160, 255];
-  try {
-    const context = document.createElement("canvas").getContext("2d");
-    if (!context) return false;
-    context.fillStyle = `rgb(${colour.slice(0, 3)})`;
-    context.fillRect(0, 0, 16, 16);
-    return context
-      .getImageData(0, 0, 16, 16)
-      .data.every((value, index) => value === colour[index % 4]);
-  } catch {
-    return false;
-  }
+  const context = document.createElement("canvas").getContext("2d");
+  if (!context) return false;
+  context.fillStyle = `rgb(${colour.slice(0, 3)})`;
+  context.fillRect(0, 0, 16, 16);
+  const { data } = context.getImageData(0, 0, 16, 16);
+  return data.every((value, index) => value === colour[index % 4]);
 }
 
 /**
