@@ -61,8 +61,7 @@ class SiteBranches(VisitorBranches):
         def download(files: dict[str, bytes]) -> None:
             for file, data in files.items():
                 self.send(Download(file, base64.b64encode(data).decode(), is_base64=True))
-            self._note_saved(lab)
-            self.dialogs.show_status(f"Downloading {' and '.join(files)}.")
+            self._report_saved(lab, "Downloading", list(files), '"Open a file" takes both at once.')
 
         self.run(Job("Saving the branch.", read), download)
 
@@ -226,7 +225,7 @@ def file_timeline(paths: Sequence[Path]) -> Timeline:
     # In a circle, no file is the last. Playing any of them says so.
     path, *others = [it for it in candidates if it not in continued] or candidates[:1]
     if others:
-        raise ValueError(f"choose either {path.name} or {others[0].name}")
+        raise ValueError(f"{path.name} and {others[0].name} are separate runs: choose one")
     if path in scenarios:
         return ScenarioTimeline(NarratedScenario(perform(scenarios[path])))
     return RecordedTimeline(TraceFile(path), f"paxos-tui replay {visible(path.name, 40)}")

@@ -116,10 +116,11 @@ class VisitorBranches(BranchHandler):
         def download(exported: tuple[str, str]) -> None:
             text, needed = exported
             self.send(Download(name, text))
-            self._note_saved(lab)
             needs = f"It needs {needed} beside it, and any files which that one needs."
             how = needs if needed else self.how_to_open.format(name)
-            self.dialogs.show_status(f"Downloading {name}. {how}")
+            if lab.rules.is_user_code:
+                how = "It needs your code, so only the installed program can play it."
+            self._report_saved(lab, "Downloading", [name], how)
 
         self.run(Job("Saving the branch.", lambda _: lab.export(name)), download)
 

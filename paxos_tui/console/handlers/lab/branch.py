@@ -3,7 +3,7 @@
 import math
 import os
 import shlex
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator, Iterable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -25,6 +25,8 @@ RIGHT: Final = "right"
 
 FIRST_RULE: Final = "own-value"
 """The wrong rule that is offered first, because it is the easiest to understand."""
+
+ONLY_A_RECORDING: Final = "The start of the run is gone, so this is a recording and not a scenario."
 
 
 class BranchHandler(LabHandler):
@@ -150,7 +152,6 @@ class BranchHandler(LabHandler):
                 replace = partial(self._save, path, overwrite=True)
                 self.dialogs.confirm(lambda: f"{name} already exists. Replace it?", replace)
                 return
-            self._note_saved(lab)
             how = f"To repeat it: paxos-tui play {shlex.quote(str(path))}"
             if code := self.timeline.code:
                 how += f" --code {shlex.quote(str(code.path))}"
@@ -158,15 +159,17 @@ class BranchHandler(LabHandler):
                 how += f" --rule {shlex.quote(variant)}"
             if needed := [_short_path(file) for file in files_needed(origin_of(lab))]:
                 how = f"It holds only the new moves, so keep {listed(needed)}. {how}"
-            if path not in result:
-                how = "The start of the run is gone, so this is a recording and not a scenario."
-            self.timeline.remark = f"Saved {' and '.join(map(str, result))}. {how}"
-            self.main.redraw()
+            self._report_saved(lab, "Saved", list(map(str, result)), how)
 
         self.run(Job(f"Saving {path}.", write), written)
 
-    def _note_saved(self, lab: Lab) -> None:
+    def _report_saved(self, lab: Lab, verb: str, files: Sequence[str], how_to_play: str) -> None:
+        """Count the moves as saved, and say what the files are good for."""
         self.viewer.labs[self.timeline].add(SavedMoves(lab.wrong_rule, lab.moves))
+        has_scenario = any(file.lower().endswith(".toml") for file in files)
+        use = how_to_play if has_scenario else ONLY_A_RECORDING
+        self.timeline.remark = f"{verb} {' and '.join(files)}. {use}"
+        self.main.redraw()
 
 
 def _path(text: str) -> Path:
