@@ -66,6 +66,7 @@ class Reading(msgspec.Struct, tag="reading"):
         lesson: the id of the lesson that is shown, or "".
         title: its number and title.
         paragraphs: the text of its page.
+        moves: the lab's branch and its moves up to the cursor, which are only shown.
         news: the last move and the status message, which are only read out.
         unsaved: the warning that `q` would give about the lab's moves, or "".
     """
@@ -73,6 +74,7 @@ class Reading(msgspec.Struct, tag="reading"):
     lesson: str = ""
     title: str = ""
     paragraphs: list[str] = []
+    moves: list[str] = []
     news: list[str] = []
     unsaved: str = ""
 

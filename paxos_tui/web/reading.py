@@ -20,8 +20,10 @@ def reading_of(timeline: Timeline, status: str) -> Reading:
         reading = Reading(title="Live cluster" if timeline.is_live else "Recording")
     elif lesson is None:
         reading = Reading(paragraphs=[lab.remark] if lab.remark else [])
+        reading.moves = [text for _, text in lab.transcript]
     else:
         session = lesson.session
+        news.append(lab.remark)
         reading = Reading(
             lesson=session.lesson.scenario.id,
             title=f"Lesson {session.lesson.label}: {session.lesson.scenario.title}",

@@ -2,7 +2,7 @@
 
 /** @import { Terminal } from "@xterm/xterm" */
 
-/** @typedef {{ title: string, paragraphs: string[], news: string[], unsaved: string, log?: string[] }} Reading */
+/** @typedef {{ title: string, paragraphs: string[], news: string[], unsaved: string, moves?: string[], log?: string[] }} Reading */
 
 const MIRROR_MS = 300;
 
@@ -17,7 +17,7 @@ function element(tag, text) {
 /**
  * Returns a function that shows a `Reading` (see reading.py) in `panel`, and has `announcer`,
  * a live region, say the parts that are new. xterm.js's own mode would read out every repaint.
- * The lines of `log` change all the time, so they are only shown.
+ * The lines of `moves` and `log` are many, so they are only shown.
  * @param {HTMLElement} panel
  * @param {HTMLElement} announcer
  * @returns {(reading: Reading) => void}
@@ -26,12 +26,12 @@ export function readingView(panel, announcer) {
   /** @type {string[]} */
   let known = [];
   panel.replaceChildren(element("h2", ""));
-  return ({ title, paragraphs, news, log = [] }) => {
+  return ({ title, paragraphs, news, moves = [], log = [] }) => {
     const parts = [title, ...paragraphs, ...news].filter(Boolean);
     const fresh = parts.filter((part) => !known.includes(part));
     known = parts;
     if (fresh.length) announcer.replaceChildren(...fresh.map((part) => element("p", part)));
-    showLines(panel, "p", [title || "Lab", ...paragraphs, ...log]);
+    showLines(panel, "p", [title || "Lab", ...paragraphs, ...moves, ...log]);
   };
 }
 
