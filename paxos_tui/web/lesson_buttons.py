@@ -74,7 +74,7 @@ def _task_buttons(session: LessonSession) -> list[Button]:
         "r": all(node.status == "up" for node in timeline.view.nodes.values()),
         "end": timeline.follows,
     }
-    is_disabled = {"backspace": not timeline.moves, "home": session.is_solved or not timeline.moves}
+    is_disabled = dict.fromkeys(("backspace", "home"), not timeline.moves)
     return [
         Button(
             key,

@@ -147,6 +147,7 @@ def test_the_buttons_of_a_task_have_its_keys_and_keep_their_places(name, named):
         session.timeline.sync()
         assert list(buttons()) == places
         assert buttons()["H"].is_refused == session.is_solved
+        assert not buttons()["home"].is_disabled
         session.timeline.go_to_start()
         assert list(buttons()) == places
     session.timeline.go_to_now()

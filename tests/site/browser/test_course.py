@@ -39,6 +39,18 @@ async def test_the_menu_asks_about_a_lessons_moves_only_until_it_is_solved(site,
         await opened(phone, "#lab=")
 
 
+async def test_a_task_is_restarted_by_a_tap_after_its_solution_has_played(site, tmp_path):
+    async with on_phone(tmp_path, f"{site}#lesson=replace") as phone:
+        await phone.read_introduction()
+        await phone.tap_key("V")
+        await phone.until(f"{LESSON_TEXT}.includes('Solved!')")
+        assert await phone.evaluate("!document.querySelector('.actions [value=home]').disabled")
+        await phone.tap_key("home")
+        await phone.see("what can happen first")
+        await phone.tap_key("l")
+        await phone.until(f"{LESSON_TEXT}.includes('Task:')")
+
+
 async def test_a_lesson_is_solved(site, tmp_path):
     async with visit(tmp_path, f"{site}#course") as page:
         await solve(page, next(iter(SOLUTIONS)))
