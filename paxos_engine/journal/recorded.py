@@ -30,6 +30,7 @@ from paxos_engine.roles.events import Entry, Header, Skipped, TurnsTaken
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import Recording
+from paxos_engine.trace.wording import in_terminal
 
 UNLIMITED_BYTES: Final = 1 << 40
 """A size limit so high that no block of a recording is ever dropped."""
@@ -253,9 +254,8 @@ def _rules_played(header: Header, classes: object, known: Sequence[Rules]) -> Ru
     if header.variant_file and len(known) > 1:  # a built-in class may have the name of the user's
         fitting = [rules for rules in fitting if isinstance(rules, Variant)]
         if not fitting:
-            raise JournalError(
-                f"it was played under the variant {header.variant_file}: give that file with --rule"
-            )
+            advice = in_terminal(": give that file with --rule")
+            raise JournalError(f"it was played under the variant {header.variant_file}{advice}")
     return next(iter(fitting), known[0])
 
 

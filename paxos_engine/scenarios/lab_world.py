@@ -46,6 +46,7 @@ from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.simulation.world import Sink
+from paxos_engine.trace.wording import in_terminal
 
 HOUSEKEEPING: Final = frozenset({
     msg.Heartbeat, msg.HeartbeatReply, msg.PreVote, msg.PreVoteReply,
@@ -65,7 +66,7 @@ MAX_INSTANT_DELIVERIES: Final = 10_000
 
 MAX_USER_PROPOSERS: Final = 3
 
-NEEDS_CODE: Final = "these moves need your own Paxos: play them with --code FILE"
+NEEDS_CODE: Final = "these moves need your own Paxos" + in_terminal(": play them with --code FILE")
 
 _NEWS: Final = frozenset({ev.Prepared, ev.Yielded, ev.FellSilent, ev.Learned, ev.ValueChosen})
 """The events that end a `wait`, besides a message that is not housekeeping."""
@@ -74,7 +75,8 @@ _NEWS: Final = frozenset({ev.Prepared, ev.Yielded, ev.FellSilent, ev.Learned, ev
 def missing_rules(name: str) -> str:
     """Say how to supply the user's code or variant, which a move can only name."""
     if is_variant_name(name):
-        return f"these moves need the variant {name}: play them with --rule {shlex.quote(name)}"
+        advice = in_terminal(f": play them with --rule {shlex.quote(name)}")
+        return f"these moves need the variant {name}{advice}"
     return NEEDS_CODE
 
 

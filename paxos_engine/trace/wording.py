@@ -1,6 +1,12 @@
-"""English plurals and lists."""
+"""English plurals and lists, and advice that only a terminal can follow."""
 
+import sys
 from collections.abc import Iterable
+
+
+def in_terminal(text: str, on_site: str = "") -> str:
+    """Return `text`, which names a command or an option, or else `on_site`: the site has none."""
+    return on_site if sys.platform == "emscripten" else text
 
 
 def counted(count: int, noun: str, verb: str = "", *, plural: str = "") -> str:

@@ -30,7 +30,7 @@ from paxos_engine.trace.recording.line_decoder import (
 from paxos_engine.trace.recording.plain.advice import MAX_LINES_SEARCHED, advise
 from paxos_engine.trace.recording.plain.lines import PlainLocation, has_header_or_seq, is_plain_log
 from paxos_engine.trace.version import TRACE_VERSION
-from paxos_engine.trace.wording import counted
+from paxos_engine.trace.wording import counted, in_terminal
 
 FORMAT: Final = "paxos-tui-trace"
 
@@ -38,8 +38,9 @@ RECORDED_LEVELS: Final = (TraceLevel.EVERYTHING, TraceLevel.PROTOCOL)
 
 NO_HEADER: Final = f"a recording begins with its header, such as {HEADER_EXAMPLE}"
 
-NEEDS_FULL_FORM: Final = (
-    "is a plain log, which only `check` reads: this needs the full form (`paxos-tui help check`)"
+NEEDS_FULL_FORM: Final = in_terminal(
+    "is a plain log, which only `check` reads: this needs the full form (`paxos-tui help check`)",
+    on_site="is a plain log, and not a full recording",
 )
 
 SEQ_RULE: Final = "each line's seq should be one more than the last in its file"
@@ -388,7 +389,8 @@ def _read_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]
         numbered = (
             (PlainLocation("", number, number), line) for number, line in enumerate(seen, 1)
         )
-        raise TraceFormatError(f"{name}, {advise(numbered)}") from None
+        problem = in_terminal(f"{name}, {advise(numbered)}", on_site=f"{name} is no recording")
+        raise TraceFormatError(problem) from None
 
 
 def _find_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]:

@@ -15,6 +15,7 @@ from textual.widgets.option_list import Option
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.trace.wording import in_terminal
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import QuotedText
@@ -24,11 +25,12 @@ from paxos_tui.prose import prose_width, readable
 TITLE_WIDTH: Final = 36
 MAX_QUESTION_WIDTH: Final = 300
 
-FINISHED: Final = (
+FINISHED: Final = in_terminal(
     "You have finished the course. Next:\n"
     "  paxos-tui grade --new mine.py   write Paxos yourself, and have it tested\n"
     "  paxos-tui lab                   make your own experiments\n"
-    "  paxos-tui                       watch a running cluster"
+    "  paxos-tui                       watch a running cluster",
+    on_site="You have finished the course. Next, try the Grader and the Lab in the menu.",
 )
 
 
