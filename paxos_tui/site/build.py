@@ -68,6 +68,9 @@ LEFT_OUT: Final = re.compile(
     r"|/static/|^(_pyrepl|xml|xmlrpc|wsgiref)/|^(mailbox|\w+[pm]lib)\.py|^encodings/(cp[5-9]|mac|iso)"
 )
 
+COMMAND_LINES: Final = re.compile(r"(?m)^(.*: +paxos-tui .*\n)+\n")
+"""The paragraph of a skeleton that is meant for a terminal."""
+
 
 def build_site(out: Path, course: Course, report: Callable[[str], None]) -> None:
     """Write the site into `out`, whose other files stay. Raises BuildError or OSError."""
@@ -167,7 +170,10 @@ def _add_page(work: Path, assets: Path, course_path: str) -> None:
         "course": course_path,
         "sizes": {name: (assets / name).stat().st_size for name in large},
         "maxCodeBytes": MAX_FILE_BYTES,
-        "skeletons": {"value": skeleton(), "log": skeleton(is_log=True)},
+        "skeletons": {
+            "value": COMMAND_LINES.sub("", skeleton()),
+            "log": COMMAND_LINES.sub("", skeleton(is_log=True)),
+        },
     }
     (assets / "built.js").write_text(f"export default {json.dumps(site)};\n", encoding="utf-8")
 

@@ -9,6 +9,7 @@ from typing import Final
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.scenarios.shipped import shipped_scenarios
+from paxos_tui.site.parts import PYTHON
 from paxos_tui.site.wheel import data_folder
 
 VIEW_TITLES: Final = {
@@ -36,6 +37,7 @@ def complete_page(assets: Path, course: Course) -> None:
     data = {"titles": titles(course), "files": [f"ASSETS/{name}" for name in needed]}
     index = assets / "index.html"
     page = index.read_text(encoding="utf-8")
+    page = page.replace("PYTHON_VERSION", PYTHON)
     page = page.replace("STARTUP_HASH", f"sha256-{script_hash}")
     page = page.replace("STARTUP_SCRIPT", script)
     page = page.replace("PAGE_DATA", json.dumps(data).replace("<", r"\u003c"))

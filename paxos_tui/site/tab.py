@@ -89,7 +89,7 @@ class Tab:
                 timeline = file_timeline([Path(name).absolute() for name in opening.files])
             except (ValueError, OSError) as error:
                 reason = str(error).replace(f"{Path.cwd()}/", "")  # the worker's own folder
-                self.send("unreadable", [visible(reason, 300), self._app is not None])
+                self.send("unreadable", [visible(reason, full=True), self._app is not None])
                 return
         self._next = opening, timeline
         if self._app is not None:
@@ -130,5 +130,5 @@ class Tab:
                 timeline = counterexample_timeline(report.program, report.narration, report.summary)
             return SiteApp(opening, read_course(self._course), self.send, timeline)
         except (ValueError, OSError) as error:
-            self.send("refused", visible(sentence(error), 400))
+            self.send("refused", visible(sentence(error), full=True))
             return None

@@ -25,6 +25,7 @@ class Browser {
     const methods = {
       getItem: (key) => this.items[key] ?? null,
       setItem: (key, text) => this.#set(tab, key, text),
+      removeItem: (key) => delete this.items[key],
     };
     const getStorage = () => Object.assign(Object.create(methods), this.items);
     globalThis.addEventListener = (type, listener) =>
@@ -98,7 +99,8 @@ test("each replaced text is kept once, newest first, and the skeleton is not", (
     draft.write(text);
     assert.ok(draft.keepCopy());
   }
-  assert.deepEqual(earlier(browser.open()), ["c", "b", "a"]);
+  assert.deepEqual(earlier(browser.open()), ["c", "a", "b"]);
+  assert.equal(Object.keys(browser.items).filter((key) => key.includes("earlier")).length, 3);
 });
 
 test("a full storage is reported, and the page still has the text", () => {
@@ -108,6 +110,8 @@ test("a full storage is reported, and the page still has the text", () => {
   tab.draft.write("unsaved");
   assert.equal(tab.draft.keepCopy(), false);
   assert.deepEqual([earlier(tab), tab.refusals], [["unsaved"], 2]);
+  tab.draft.keepCopy();
+  assert.deepEqual(earlier(tab), ["unsaved"]);
 });
 
 test("the results of two tabs are merged, and solved stays solved", () => {
@@ -175,4 +179,6 @@ test("what 0.5.0 has lost at each save in Moodle comes back", () => {
   const tab = browser.open(moodle(7, 12));
   assert.deepEqual([tab.draft.text, earlier(tab)], ["newer", ["older"]]);
   assert.deepEqual(tab.progress.merged(), { a: "solved", b: "solved" });
+  tab.draft.keepCopy();
+  assert.deepEqual(earlier(browser.open(moodle(7, 12))), ["newer", "older"]);
 });

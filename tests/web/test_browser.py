@@ -10,6 +10,7 @@ from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
 from tests.web.browser import Tab
 from tests.web.client import server, until
+from tests.web.drawing import lose_webgl
 from tests.web.phone import on_phone
 
 pytestmark = [
@@ -187,6 +188,9 @@ async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private)
             await read_the_introduction(tab, "majority")
             await tab.press(".")
             await tab.expect("move 1")
+            if not is_private:
+                await lose_webgl(tab)
+            await tab.expect_page("move 1", ".xterm-rows")
             tab.output = ""
             await tab.evaluate("sockets[0].close()")
             await tab.expect("move 1")

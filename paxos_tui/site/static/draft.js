@@ -29,14 +29,15 @@ export class Draft {
     this.#onFollow = onFollow;
     this.text = store.load(this.#name) ?? skeleton;
     for (const text of store.loadOlder(this.#name).reverse()) {
-      if (text !== this.text) this.#keep(text);
+      const isKept = this.versions.some((version) => version.text === text);
+      if (text !== this.text && !isKept) this.#keep(text);
     }
     store.watch(this.#name, () => this.#follow());
     store.watch(this.#versionPrefix, () => this.onVersion());
   }
 
   /**
-   * The texts that were replaced, newest first.
+   * The texts that were replaced, newest first. A text that two tabs have kept is listed once.
    * @returns {Version[]}
    */
   get versions() {
@@ -44,7 +45,8 @@ export class Draft {
       time: Number(name.slice(this.#versionPrefix.length)),
       text: this.#store.load(name) ?? "",
     }));
-    return versions.sort((a, b) => b.time - a.time);
+    versions.sort((a, b) => b.time - a.time);
+    return versions.filter((one) => one === versions.find(({ text }) => text === one.text));
   }
 
   /** @param {string} text */
@@ -79,8 +81,9 @@ export class Draft {
     if (text === this.#skeleton || !text.trim()) return true;
     const { versions } = this;
     const same = versions.find((version) => version.text === text);
-    const time = same?.time ?? Math.max(Date.now(), (versions[0]?.time ?? 0) + 1);
+    const time = Math.max(Date.now(), (versions[0]?.time ?? 0) + 1);
     const isKept = this.#store.save(this.#versionPrefix + time, text);
+    if (same && isKept) this.#store.remove(this.#versionPrefix + same.time);
     this.onVersion();
     return isKept;
   }

@@ -2,6 +2,7 @@
 
 import built from "./built.js";
 import { Draft } from "./draft.js";
+import { showMessage } from "./message.js";
 import { download } from "./terminal.js";
 
 /** @import { Ace } from "ace-builds" */
@@ -18,6 +19,8 @@ const SEARCHING =
 const OUTDATED = "OUTDATED: the code has changed since this report. Press Grade.\n";
 const KEPT = "Your old text is under “Earlier versions”.";
 const NOT_KEPT = "This browser cannot keep a copy of your present text. Replace it anyway?";
+/** @type {Record<string, string>} */
+const FILE_NAMES = { value: "mine.py", log: "log.py" };
 
 /** @param {string} selector */
 const $ = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
@@ -86,9 +89,14 @@ export class Grader {
     });
     $("#grade").onclick = toggle;
     $("#level").onclick = () => this.#grade("level");
-    $("#save").onclick = () => download({ name: "mine.py", text: this.editor.getValue() });
-    $("#reset").onclick = () => this.replaceText(built.skeletons[exerciseMenu.value]);
-    versionMenu.onchange = () => this.replaceText(versionMenu.value);
+    $("#save").onclick = () =>
+      download({ name: FILE_NAMES[exerciseMenu.value], text: this.editor.getValue() });
+    $("#reset").onclick = () => this.replaceText(built.skeletons[exerciseMenu.value], "A skeleton");
+    // The menu itself replaces nothing, since each arrow key changes its value.
+    $("#restore").onclick = () => {
+      versionMenu.focus(); // the button is about to go
+      this.replaceText(versionMenu.value, "The earlier version");
+    };
     exerciseMenu.onchange = () => {
       location.hash = `grade=${exerciseMenu.value}`;
     };
@@ -111,16 +119,18 @@ export class Grader {
   }
 
   /**
-   * Replaces the text, and keeps the one before. Returns false if the student has declined.
+   * Replaces the text, and keeps the one before.
    * @param {string} text
+   * @param {string} source what the message calls the new text
    */
-  replaceText(text) {
+  replaceText(text, source) {
     const { draft } = this.#exercise(exerciseMenu.value);
-    const isReplaced = text === draft.text || draft.keepCopy() || confirm(NOT_KEPT);
-    if (isReplaced) this.editor.setValue(text, -1);
+    const old = draft.text;
+    if (text !== old && !draft.keepCopy() && !confirm(NOT_KEPT)) return;
+    this.editor.setValue(text, -1);
     this.#listVersions(); // which also resets the menu
-    if (isReplaced && !versionMenu.hidden && !this.#isGrading) this.showProgress(null, KEPT);
-    return isReplaced;
+    const isKept = draft.versions.at(0)?.text === old;
+    showMessage(`${source} has replaced the text. `, isKept ? KEPT : "");
   }
 
   /** @param {string} name */

@@ -69,6 +69,12 @@ export class Store {
     return false;
   }
 
+  /** @param {string} name */
+  remove(name) {
+    this.#unsaved.delete(name);
+    this.#getStorage().removeItem(this.#prefix + name);
+  }
+
   /**
    * Returns the saved names that begin with `start`.
    * @param {string} start

@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from benchmarks.browser.chromium import CHROMIUM, Page, chromium
-from benchmarks.browser.site import KEEP_TERMINAL
+from benchmarks.browser.site import KEEP_TERMINAL, see
 from tests.web.phone import CENTRE
 
 IN_BROWSER = [
@@ -119,3 +119,10 @@ async def reload(page, address=""):
 async def grade(page, source):
     await page.evaluate(f"ace.edit('editor').setValue({json.dumps(source)}, -1)")
     await click_singly(page, "#grade")
+
+
+async def make_moves(page, count):
+    for move in range(1, count + 1):
+        await press(page, "1")
+        await see(page, rf"move {move}\b")
+    await see_hint(page, f"Move {count}", "#announcer")

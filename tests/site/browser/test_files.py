@@ -7,22 +7,59 @@ from benchmarks.grading.log_variants import log_variant
 from tests.layers import ROOT
 from tests.site.browser.pages import (
     IN_BROWSER,
+    SCRIPT,
     choose,
     click,
     holds,
+    make_moves,
     opened,
     press,
     see_hint,
     visit,
 )
+from tests.site.hosts import Answer, faulty_host
 from tests.web.client import until
 
 pytestmark = IN_BROWSER
 
-IS_REFUSAL_VISIBLE = """(({ x, y }) => document.elementFromPoint(x + 2, y + 2).id === "refusal")(
-  document.querySelector("#refusal").getBoundingClientRect())"""
+IS_REFUSAL_VISIBLE = """(({ x, y }) => document.elementFromPoint(x + 2, y + 2).id === "message")(
+  document.querySelector("#message").getBoundingClientRect())"""
 
 HAS_FOCUS = "document.activeElement.closest('#terminal') !== null"
+
+SHORT_PAST = b"""started.then(({ python }) => python.runPython(`
+from paxos_engine.trace.store.quota import Quota
+from paxos_tui.site.console import SiteApp
+Quota.journal_bytes = 120_000
+tick = SiteApp.tick
+def report_drop(app):
+    tick(app)
+    if app.cluster.past.oldest:
+        app._send("guide", {"step": 1, "text": "The start is dropped."})
+SiteApp.tick = report_drop
+`));"""
+"""Appended to `worker.js`, it makes the past last seconds, and tells when its start is gone."""
+
+
+async def test_a_late_save_says_that_it_is_only_a_recording(root, tmp_path):
+    (script,) = root.glob("a/paxos/*/worker.js")
+    worker = Answer(200, SCRIPT, script.read_bytes() + SHORT_PAST)
+    with faulty_host(root, lambda path: worker if path.endswith("/worker.js") else None) as link:
+        async with visit(tmp_path, f"{link}a/paxos/#live") as page:
+            await opened(page, "#live")
+            await see(page, "load 0.5/s")
+            await press(page, "W")
+            await see(page, "Values per second")
+            await press(page, "5 0 enter")
+            await see_hint(page, "The start is dropped.", "#guide")
+            await press(page, "O")
+            await see(page, "time stands still")
+            await make_moves(page, 1)
+            await press(page, "S")
+            await see_hint(page, "Downloading", "#announcer")
+            said = await page.evaluate("document.querySelector('#announcer').textContent")
+            assert ".jsonl.zst. The start of the run is gone, so this is a recording" in said
+            await see(page, "The start of the run is gone")
 
 
 async def test_a_branch_is_saved_three_times_and_its_files_open_together(site, tmp_path):
@@ -52,7 +89,7 @@ async def test_a_branch_is_saved_three_times_and_its_files_open_together(site, t
             await move_and_save(count)
             await reopen()
         await choose(page, *files[1:])
-        await see_hint(page, f"cannot be opened: {files[0].name} is missing.")
+        await see_hint(page, f"{files[0].name} is missing.", "#message")
 
 
 async def test_the_console_has_the_focus_after_a_refused_file_or_link(site, tmp_path):
@@ -65,15 +102,13 @@ async def test_the_console_has_the_focus_after_a_refused_file_or_link(site, tmp_
         await holds(page, "document.querySelector('#hint').textContent.includes('Escape returns')")
         await page.evaluate("document.querySelector('#copy').focus()")
         await click(page, "#copy")
-        await see_hint(page, "No link can hold this view")
+        await see_hint(page, "No link can hold this view", "#message")
         assert await page.evaluate(HAS_FOCUS)
-        for file, place in ((notebook, "#refusal"), (ROOT / "LICENSE", "#hint")):
+        for file in (notebook, ROOT / "LICENSE"):
             await page.evaluate("document.querySelector('#choose').focus()")
             await choose(page, file)
-            await see_hint(page, file.name, place)
+            await see_hint(page, file.name, "#message")
             assert await page.evaluate(HAS_FOCUS)
-        refusal = await page.evaluate("document.querySelector('#hint').textContent")
-        assert refusal.startswith("Choose a recording, a scenario, a saved branch or a Python")
         await page.evaluate("document.querySelector('#choose').focus()")
         await page.evaluate("document.querySelector('#files').dispatchEvent(new Event('cancel'))")
         assert await page.evaluate(HAS_FOCUS)
@@ -86,17 +121,17 @@ async def test_the_editor_takes_only_code_that_it_can_read_whole(site, tmp_path)
     async with visit(tmp_path, site) as page:
         await see(page, "Starting Python|Everything has loaded")
         await choose(page, notebook)
-        await see_hint(page, "mine.ipynb is a notebook. Grading needs a .py file.", "#refusal")
+        await see_hint(page, "mine.ipynb is a notebook. Grading needs a .py file.", "#message")
         assert await page.evaluate(IS_REFUSAL_VISIBLE)
         await page.evaluate("location.hash = 'grade=log'")
         await opened(page, "#grade=log")
         assert not await page.evaluate(IS_REFUSAL_VISIBLE)
         await choose(page, code)
-        await see_hint(page, "mine.py is not UTF-8", "#refusal")
+        await see_hint(page, "mine.py is not UTF-8", "#message")
         await see(page, "My Paxos, for a log")
         code.write_text(text, encoding="utf-8")
         await choose(page, code)
-        await see_hint(page, "mine.py has replaced the text")
+        await see_hint(page, "mine.py has replaced the text", "#message")
         await opened(page, "#grade=value")
         assert await page.evaluate("ace.edit('editor').getValue()") == text
 
@@ -106,12 +141,12 @@ async def test_a_wrong_file_a_recording_and_code_are_opened(site, tmp_path):
     async with visit(tmp_path, f"{site}#scenario=S04") as page:
         await opened(page, "#scenario=S04")
         await choose(page, ROOT / "LICENSE")
-        await see_hint(page, "The file cannot be opened: LICENSE")
+        await see_hint(page, "LICENSE is no recording", "#message")
         await opened(page, "#scenario=S04")
         await choose(page, ROOT / "tests/tui/traces/gap.jsonl")
         await see(page, "replay gap.jsonl")
         (code := tmp_path / "Log.PY").write_text(log_variant({}), encoding="utf-16")
         await choose(page, code)
-        await see_hint(page, "Log.PY has replaced the text")
+        await see_hint(page, "Log.PY has replaced the text", "#message")
         await opened(page, "#grade=log")
         assert await page.evaluate("ace.edit('editor').getValue()") == log_variant({})

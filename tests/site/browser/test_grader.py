@@ -159,6 +159,7 @@ async def test_code_of_0_5_0_survives_two_tabs_starting_again_and_a_move(site, t
         assert await older.evaluate(code_has("class Acceptor"))
         await older.evaluate("document.querySelector('#versions').focus()")
         await older.press("ArrowDown")
+        await click(older, "#restore")
         await holds(newer, f"ace.edit('editor').getValue() === {work!r}")
         assert older.errors == newer.errors == []
 

@@ -13,6 +13,7 @@ from tests.site.browser.pages import (
     click,
     grade,
     holds,
+    make_moves,
     open_page,
     opened,
     press,
@@ -55,13 +56,6 @@ QUESTION = "document.querySelector('dialog').open"
 HOLDS_BACK_CLOSING = "!dispatchEvent(new Event('beforeunload', {cancelable: true}))"
 
 
-async def make_moves(page, count):
-    for move in range(1, count + 1):
-        await press(page, "1")
-        await see(page, rf"move {move}\b")
-    await see_hint(page, f"Move {count}", "#announcer")
-
-
 async def asks_and_stays(page, moves="1 unsaved move", keys="Escape"):
     advice = f"To save it, press {keys}, then S."
     await see(page, f"Branch A of the lab has {moves}. {advice} Leave anyway?")
@@ -95,7 +89,7 @@ async def test_no_way_out_of_a_lab_discards_its_moves_without_a_question(site, t
         await choose(page, ROOT / "LICENSE")
         await holds(page, QUESTION)
         await press(page, "enter")
-        await see_hint(page, "The file cannot be opened")
+        await see_hint(page, "LICENSE is no recording", "#message")
         await see(page, r"move 1\b")
         await click(page, "nav a[href='#course']")
         await holds(page, QUESTION)

@@ -12,6 +12,7 @@ from tests.site.browser.pages import (
     IN_BROWSER,
     SCRIPT,
     click,
+    holds,
     opened,
     press,
     resize,
@@ -19,6 +20,7 @@ from tests.site.browser.pages import (
     visit,
 )
 from tests.site.hosts import Answer, faulty_host
+from tests.web.phone import UPRIGHT, on_phone
 
 pytestmark = IN_BROWSER
 
@@ -73,6 +75,21 @@ async def test_a_link_that_cannot_be_copied_is_shown(site, tmp_path):
     async with visit(tmp_path, f"{site}#grade", refuse) as page:
         await opened(page, "#grade")
         await click(page, "#copy")
-        await see_hint(page, "refused to copy")
+        await see_hint(page, "refused to copy", "#message")
         assert await page.evaluate("document.activeElement.value") == f"{site}#grade=value"
         assert await page.evaluate("document.querySelector('#copy').textContent") == "Copy link"
+
+
+async def test_a_phone_shows_the_table_of_verdicts_whole(site, tmp_path):
+    measure = """(({ x, right }) => [x, right])(
+      [...document.querySelectorAll("td")]
+        .find((cell) => cell.textContent === "No fault was found.").getBoundingClientRect())"""
+    async with on_phone(tmp_path, f"{site}paxos-manual/grade.html") as phone:
+        await holds(phone, "document.readyState === 'complete' && document.links.length")
+        left, right = await phone.evaluate(measure)
+        assert right <= UPRIGHT[0]
+        assert right - left > 0.75 * UPRIGHT[0]
+        label = (
+            "getComputedStyle(document.querySelector('[data-heading^=exit]'), '::before').content"
+        )
+        assert "exit code" in await phone.evaluate(label)
