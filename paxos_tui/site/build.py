@@ -68,7 +68,7 @@ LEFT_OUT: Final = re.compile(
     r"|/static/|^(_pyrepl|xml|xmlrpc|wsgiref)/|^(mailbox|\w+[pm]lib)\.py|^encodings/(cp[5-9]|mac|iso)"
 )
 
-COMMAND_LINES: Final = re.compile(r"(?m)^(.*: +paxos-tui .*\n)+\n")
+COMMAND_LINES: Final = re.compile(r"(?m)^(.*: +paxos-tui\b.*\n)+\n")
 """The paragraph of a skeleton that is meant for a terminal."""
 
 

@@ -62,7 +62,7 @@ def test_every_link_of_the_manual_and_to_it_leads_to_a_file_and_a_heading(tmp_pa
     assert 'src="submit.svg"' in pages["tour.html"]
     index = (PACKAGE / "site/static/index.html").read_text(encoding="utf-8")
     links = re.findall(rf'"{MANUAL_FOLDER}/((?!licences)[^"]*)"', index)
-    assert len(links) == 4
+    assert len(links) == 5
     for name, page in pages.items():
         found = re.findall(r'(?:href|src)="(?!https?:)([^"]*)"', page.partition("<main>")[2])
         links += [name + link if link.startswith("#") else link for link in found]
