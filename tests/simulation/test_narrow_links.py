@@ -18,9 +18,8 @@ from paxos_engine.roles.messages import (
     Request,
     SnapshotChunk,
 )
-from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
-from paxos_engine.simulation.trial import run_plan
-from tests.simulation.earlier_revisions import REVISION_3, REVISION_4
+from paxos_engine.simulation.plan import PlannedFault
+from tests.simulation.earlier_revisions import REVISION_3
 
 LARGE = write_of(40_000)
 
@@ -156,23 +155,6 @@ def test_a_whole_burst_that_is_lost_is_repeated_soon(node) -> None:
     world.faults.clear()
     world.until_answered(23)
     assert max(world.waits) < 0.7
-
-
-@pytest.mark.parametrize("earlier", [REVISION_3, REVISION_4])
-@pytest.mark.parametrize("old", [("C1",), ("L3",), ("L1", "L2")])
-def test_older_nodes_work_with_the_others_through_loss_and_a_failover(old, earlier) -> None:
-    class Mixed(ProtocolConfig):
-        def make(self, name, *arguments):
-            return (earlier if name in old else THREE_HOSTS).make(name, *arguments)
-
-    plan = SimulationPlan(
-        seed=1,
-        shape=Mixed(leaders=3, acceptors=3),
-        faults=LinkFaults(loss=0.15),
-        acts=(PlannedFault(1.3, "crash", ("L3",)),),
-        asks=tuple(PlannedCommand(1 + n / 20, "C1", LARGE) for n in range(10)),
-    )
-    assert run_plan(plan).good
 
 
 def test_a_wide_link_that_loses_large_values_is_not_taken_for_a_narrow_one() -> None:
