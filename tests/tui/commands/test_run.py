@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.values import PORTABLE_HASH
 from paxos_tui.commands.reports import run
 from paxos_tui.commands.reports.run import run_demo
 from paxos_tui.commands.shared.workloads import KEYS, WORKLOADS
@@ -152,4 +153,5 @@ def test_its_commands_are_independent(tmp_path: Path) -> None:
     recording = tmp_path / "run.jsonl"
     assert call("run", "--commands", "1", "--record", str(recording)).returncode == 0
     # The command that opens an ordered session has an `oldest`.
-    assert set(re.findall(r'"open session"(.)', recording.read_text())) == {"}"}
+    flags = re.findall(r'"open session", "oldest": (\d+)', recording.read_text())
+    assert set(map(int, flags)) == {PORTABLE_HASH}
