@@ -8,21 +8,27 @@ file. A file that another tool compressed as a single block is always read from 
 """
 
 from bisect import bisect_right
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from itertools import islice
 from pathlib import Path
 from time import time
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from paxos_engine.caller import user_path
-from paxos_engine.roles.events import Entry, Header
+from paxos_engine.roles.events import Entry, FaultsChanged, Header
 from paxos_engine.trace.recording.files import DamagedFile, FileChunk, file_chunks, file_lines
-from paxos_engine.trace.recording.json_codec import TraceFormatError
+from paxos_engine.trace.recording.json_codec import TraceFormatError, from_line
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import EntryReader, Recording
 
 GROWING_SECONDS: Final = 3.0
 """Seconds since the last write for which a file counts as one that is still being written."""
+
+MAX_PLAN_BYTES: Final = 1 << 20
+"""The longest line of a fault plan that is recognised if two chunks share it."""
+
+_PLAN_MARKER: Final = f'"event": "{FaultsChanged.name}"'.encode()
 
 
 class Place(NamedTuple):
@@ -54,6 +60,7 @@ class TraceFile:
         self._header = recording.header
         self._seek_lines = [0]  # number of lines before each seek point
         self._seek_offsets = [0]
+        self._plans = {0: self._header.faults}  # the fault plans, by the `seq` of their change
         self._size = 0
         self._scanner: Iterator[None] | None = None
 
@@ -61,6 +68,11 @@ class TraceFile:
     def header(self) -> Header:
         """The configuration of the recorded run."""
         return self._header
+
+    @property
+    def content(self) -> PinnedFile:
+        """The open file."""
+        return self._file
 
     @property
     def is_growing(self) -> bool:
@@ -87,6 +99,12 @@ class TraceFile:
     def read(self, place: Place) -> EntryReader:
         """Return the entries that follow `place`."""
         return EntryReader(self._lines_after(place), *place, self.decoder)
+
+    def faults_before(self, seq: int) -> dict[str, Any] | None:
+        """Return the fault plan before event `seq`; None unless `look` has come that far."""
+        if self.lines <= seq and self.counted_share < 1:
+            return None
+        return self._plans[max(at for at in self._plans if at < seq)]
 
     def pinned(self, place: Place) -> PinnedFile:
         """Return the open file, for another reader of the run that was seen at `place`.
@@ -115,9 +133,11 @@ class TraceFile:
         """Count lines from the last seek point and add seek points, yielding per chunk."""
         count = self._seek_lines[-1]
         begins_line = True
+        unfinished = b""  # the last line so far
         try:
             for chunk in file_chunks(self._file, self._seek_offsets[-1]):
                 self._add_seek_point(chunk, count, begins_line)
+                unfinished = self._note_plans(unfinished + chunk.data)
                 count += chunk.data.count(b"\n")
                 begins_line = chunk.data.endswith(b"\n")
                 self.lines = max(self.lines, count)
@@ -125,6 +145,16 @@ class TraceFile:
                 yield
         except DamagedFile, OSError:
             return  # `EntryReader` will hit the same error and report it
+
+    def _note_plans(self, data: bytes) -> bytes:
+        """Remember the fault plans in the complete lines of `data`, and return the rest."""
+        end = data.rfind(b"\n") + 1
+        if _PLAN_MARKER in data:
+            lines = (line for line in data[:end].splitlines() if _PLAN_MARKER in line)
+            for entry in readable_entries(lines):
+                if isinstance(entry.event, FaultsChanged):
+                    self._plans[entry.seq] = entry.event.plan
+        return data[end:][:MAX_PLAN_BYTES]
 
     def _add_seek_point(self, chunk: FileChunk, count: int, begins_line: bool) -> None:
         if chunk.start is None or count <= self._seek_lines[-1]:
@@ -147,3 +177,10 @@ class TraceFile:
         if entry is None:  # a `Skipped` stands for an unknown message
             return seq == position.entry.seq
         return entry == position.entry
+
+
+def readable_entries(lines: Iterable[bytes]) -> Iterator[Entry]:
+    """Yield the entries of those lines that have one. An `EntryReader` reports the others."""
+    for line in lines:
+        with suppress(TraceFormatError):
+            yield from_line(line)

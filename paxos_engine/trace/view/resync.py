@@ -16,6 +16,9 @@ from paxos_engine.trace.view.nodeview import NodeView
 UNSEEN: Final = "not seen"
 """The phase of a leader that has not shown its role since events went missing."""
 
+NOT_READ: Final = "not read yet"
+"""The reason of the `Skipped` with which a preview begins, and the mark for all that it lacks."""
+
 _SIGNS_OF_LIFE: Final = (
     ev.Delivered, ev.HeartbeatHeard, ev.Promised, ev.AcceptedValue,
     ev.Prepared, ev.Proposed, ev.Learned,

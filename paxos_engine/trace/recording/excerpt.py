@@ -1,0 +1,130 @@
+"""Enters a recording in the middle, without reading what comes before.
+
+Counting the lines of a long file takes seconds, so a place is found by bisecting the file's bytes.
+"""
+
+import math
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from itertools import chain, islice, takewhile
+from typing import Final
+
+from paxos_engine.roles.events import Entry, Event, FaultsChanged, Proposed, Skipped
+from paxos_engine.trace.recording.files import DamagedFile, lines_near
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.trace.recording.reader import EntryReader
+from paxos_engine.trace.recording.tracefile import Place, TraceFile, readable_entries
+from paxos_engine.trace.view.resync import NOT_READ
+
+PRECISION_BYTES: Final = 32 << 10
+"""A bisection ends this close to its goal."""
+
+type Key = Callable[[Entry], float]
+
+
+class Bisector:
+    """Finds entries in a recording by a key that grows along it.
+
+    Args:
+        file: the recording.
+        key: returns the key of an entry.
+        kind: if given, only these events have a key.
+    """
+
+    def __init__(self, file: TraceFile, key: Key, kind: type[Event] | None = None) -> None:
+        self._file = file.content
+        self._key = key
+        self._marker = f'"event": "{kind.name}"'.encode() if kind else b""
+
+    def offset_before(self, limit: float) -> int:
+        """Return a late byte offset whose next entry has a key below `limit`; 0 if none has."""
+        low = 0
+        high = self._file.size
+        while high - low > PRECISION_BYTES:
+            middle = (low + high) // 2
+            entry = next(self.entries(middle, high), None)
+            if entry is not None and self._key(entry) < limit:
+                low = middle
+            else:
+                high = middle
+        return low
+
+    def find(self, limit: float) -> Entry | None:
+        """Return the entry whose key reaches `limit`, or the last; None for the file's start."""
+        entry = None
+        if offset := self.offset_before(limit):
+            for entry in self.entries(offset):
+                if self._key(entry) >= limit:
+                    break
+        return entry
+
+    def entries(self, offset: int, end: float = math.inf) -> Iterator[Entry]:
+        """Yield the entries with a key between two offsets. The index will report damage."""
+        with suppress(DamagedFile, OSError):
+            lines = takewhile(lambda _: self._file.position <= end, lines_near(self._file, offset))
+            yield from readable_entries(line for line in lines if self._marker in line)
+
+
+def by_seq(file: TraceFile) -> Bisector:
+    """Return a bisector for the numbers of events."""
+    return Bisector(file, lambda entry: entry.seq)
+
+
+def by_time(file: TraceFile) -> Bisector:
+    """Return a bisector for the seconds since the start."""
+    return Bisector(file, lambda entry: entry.t)
+
+
+def by_instance(file: TraceFile) -> Bisector:
+    """Return a bisector for the instances that are proposed."""
+    return Bisector(file, lambda entry: getattr(entry.event, "instance", 0), Proposed)
+
+
+class Excerpt:
+    """A recording as if it had begun at a byte offset, with `NOT_READ` for all before.
+
+    Lines are numbered as if no event were missing from the file. The fault plan is stated if
+    `TraceFile.look` has come that far.
+
+    Args:
+        file: the recording.
+        offset: where to begin, from a `Bisector`.
+        first: the entry there.
+        last: the last entry of the file.
+    """
+
+    counted_share = 1.0
+
+    def __init__(self, file: TraceFile, offset: int, first: Entry, last: Entry) -> None:
+        self.header = file.header
+        self.start = file.start
+        self.lines = last.seq + 1
+        self.is_growing = file.is_growing
+        self.first_seq = first.seq
+        self._file = file.content
+        self._offset = offset
+        events: list[Event] = [Skipped(first.seq, NOT_READ)]
+        if (plan := file.faults_before(first.seq)) is not None:
+            events.append(FaultsChanged(plan, NOT_READ))
+        self._hidden_lines = first.seq - len(events)
+        numbered = enumerate(events, self._hidden_lines)
+        self._opening = [to_line(Entry(seq, first.t, "trace", event)) for seq, event in numbered]
+
+    def look(self) -> bool:
+        """Return False: it is for the file to find new lines."""
+        return False
+
+    def read(self, place: Place) -> EntryReader:
+        """Return the entries that follow `place`."""
+        line = max(place.line, self._hidden_lines)
+        lines = chain(self._opening, lines_near(self._file, self._offset))
+        return EntryReader(islice(lines, line - self._hidden_lines, None), line, place.entry)
+
+
+def excerpt_from(file: TraceFile, seq: int) -> Excerpt | None:
+    """Return `file` from shortly before event `seq` on; None if it cannot be entered there."""
+    bisector = by_seq(file)
+    offset = bisector.offset_before(seq)
+    first = next(bisector.entries(offset), None) if offset else None
+    last = bisector.find(math.inf)
+    return Excerpt(file, offset, first, last) if first and last else None

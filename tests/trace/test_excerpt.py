@@ -1,0 +1,74 @@
+"""A recording is entered in the middle, whatever its compression, or else not at all."""
+
+import gzip
+import math
+import random
+from contextlib import closing
+from itertools import batched
+
+import pytest
+
+from paxos_engine import Entry, Header, TraceFile
+from paxos_engine.roles.events import FaultsChanged, Skipped, Synced
+from paxos_engine.trace.recording import excerpt, files
+from paxos_engine.trace.recording.excerpt import by_seq, by_time, excerpt_from
+from paxos_engine.trace.recording.recorder import TraceWriter
+
+PORTS = {"A1": 1, "L1": 2}
+HEADER = Header(("A1",), ("L1",), (1, 1), "multi", 0, {"seed": 0}, ports=PORTS)
+PLAN_SPACING = 70
+
+
+def event_at(seq):
+    return Synced(seq, 1, 0) if seq % PLAN_SPACING else FaultsChanged({"seed": seq}, "a test")
+
+
+ENTRIES = [
+    Entry(0, 0.0, "cluster", HEADER),
+    *(Entry(seq, seq / 100, "A1", event_at(seq)) for seq in range(1, 2_000)),
+]
+
+
+@pytest.fixture(autouse=True)
+def small_chunks(monkeypatch):
+    monkeypatch.setattr(excerpt, "PRECISION_BYTES", 300)
+    monkeypatch.setattr(files, "READ_BYTES", 700)
+
+
+def saved(path):
+    with closing(TraceWriter(path)) as writer:
+        for block in batched(ENTRIES, 50, strict=False):
+            writer.write(block)
+    return TraceFile(path)
+
+
+@pytest.mark.parametrize("suffix", [".jsonl", ".gz", ".zst"])
+def test_an_excerpt_has_the_fault_plan_and_all_later_entries(suffix, tmp_path) -> None:
+    file = saved(tmp_path / f"run{suffix}")
+    while file.look():
+        pass
+    assert by_seq(file).find(math.inf) == ENTRIES[-1]
+    for seq in random.Random(1).sample(range(300, 1_800), 15):
+        assert by_time(file).find(seq / 100) == ENTRIES[seq]
+        part = excerpt_from(file, seq)
+        skip, faults, *rest = part.read(part.start)
+        assert seq - 200 < part.first_seq < seq
+        assert skip.event == Skipped(part.first_seq, "not read yet")
+        assert faults.event.plan == {"seed": (part.first_seq - 1) // PLAN_SPACING * PLAN_SPACING}
+        assert rest == ENTRIES[part.first_seq :]
+
+
+def test_the_fault_plan_is_not_stated_before_the_file_is_counted(tmp_path) -> None:
+    part = excerpt_from(saved(tmp_path / "run.jsonl"), 1_000)
+    _, *rest = part.read(part.start)
+    assert rest == ENTRIES[part.first_seq :]
+
+
+@pytest.mark.parametrize(
+    "convert", [gzip.compress, lambda data: data.decode().encode("utf-16")], ids=["block", "utf-16"]
+)
+def test_other_files_cannot_be_entered(convert, tmp_path) -> None:
+    other = tmp_path / "other"
+    other.write_bytes(convert(saved(tmp_path / "run.jsonl").path.read_bytes()))
+    assert by_seq(TraceFile(other)).find(1_000) is None
+    assert excerpt_from(TraceFile(other), 1_000) is None
