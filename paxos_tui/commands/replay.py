@@ -19,7 +19,7 @@ lazy from paxos_engine.runner import THREADS
 lazy from paxos_tui.commands.shared.traces import merged_file
 lazy from paxos_tui.text import visible
 lazy from paxos_tui.timeline.cause_search import CauseSearch
-lazy from paxos_tui.timeline.timeline import RecordedTimeline
+lazy from paxos_tui.timeline.previewing import PreviewingTimeline
 
 
 def _span(context: click.Context, parameter: click.Parameter, text: str | None) -> Span | None:
@@ -114,11 +114,11 @@ def replay(
     sys.exit(open_console(prepare_console(**console), timeline=timeline))
 
 
-def open_timeline(files: Sequence[Path]) -> RecordedTimeline:
+def open_timeline(files: Sequence[Path]) -> PreviewingTimeline:
     """Return the timeline of a recording, or of the merged files of its processes."""
     title = f"paxos-tui replay {visible(' '.join(file.name for file in files), 40)}"
     source = TraceFile(files[0]) if len(files) == 1 else merged_file(files)
-    timeline = RecordedTimeline(source, title, CauseSearch(source, THREADS))
+    timeline = PreviewingTimeline(source, title, CauseSearch(source, THREADS))
     if len(files) > 1:
         timeline.origin = None  # the lab would find no inputs to replay
     return timeline

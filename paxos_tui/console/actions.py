@@ -64,6 +64,13 @@ def reads_cursor(name: str) -> bool:
     return name in (*readers, *lab_entries) or resolve(name)[0] is Group.WHY
 
 
+def needs_past(name: str) -> bool:
+    """Return whether the result of an action depends on all events before the cursor."""
+    exports = ("look.copy", "look.export_rows", "look.save_range")
+    others = ("look.chart", "look.about", "enter.lab", "enter.what_if", "time.interest")
+    return name in (*exports, *others) or resolve(name)[0] is Group.WHY
+
+
 def resolve(name: str) -> tuple[Group, str]:
     """Return the group and the handler method that an action's name addresses."""
     group, method = name.split(".")

@@ -25,6 +25,7 @@ from paxos_tui.console.actions import (
     QUIT_BINDING,
     REDRAW_BINDING,
     Group,
+    needs_past,
     reads_cursor,
     resolve,
 )
@@ -395,6 +396,8 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
             self.dialogs.warn("This is a scenario. Press escape to return to the cluster.")
         elif reason := refusal(self.timeline, name, args):
             self.dialogs.warn(f"{reason}.")
+        elif needs_past(name) and self.timeline.view.is_preview:
+            self.time.await_past(partial(self.action_do, name, *args))
         elif name == "why.here" and self.time.open_fold():
             return
         elif not reads_cursor(name) or self.time.await_seek(partial(self.action_do, name, *args)):

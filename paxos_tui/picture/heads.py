@@ -8,6 +8,7 @@ from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.incidents.kinds import OUTAGES
 from paxos_engine.trace.view.reachability import Reachability, required_quorum
+from paxos_engine.trace.view.resync import NOT_READ, UNSEEN
 from paxos_tui.picture.columns import NARROW, Columns
 from paxos_tui.picture.heartbeats import heartbeat_clock, labelled_strip
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
@@ -104,7 +105,8 @@ def _names(
 ) -> Canvas:
     line = Canvas(columns.width)
     stars = {node.name: glyphs.leads for node in view.leaders if elections and node.leads}
-    words = {name: name + stars.get(name, "") for name in columns.positions}
+    doubts = {node.name: "?" for node in view.leaders if may_lead_unread(view, node)}
+    words = {name: name + (stars | doubts).get(name, "") for name in columns.positions}
     remaining = len(" ".join(words.values())) + (focus in words)  # cells that the rest needs
     free = 0
     for name, x in columns.positions.items():
@@ -120,6 +122,11 @@ def _names(
         if name == focus:
             line.put(start - 1, glyphs.focus, "primary")
     return line
+
+
+def may_lead_unread(view: ClusterView, leader: NodeView) -> bool:
+    """Return whether a preview cannot tell if a leader is primary."""
+    return view.is_preview and leader.phase == UNSEEN and leader.may_take_part
 
 
 def _servers(view: ClusterView, columns: Columns) -> dict[int, NodeView]:
@@ -140,6 +147,10 @@ def _states(view: ClusterView, columns: Columns, *, elections: bool, phases: boo
                 cells[x] = CUT_OFF
             elif node.role == "acceptor" and not has_outage:
                 cells[x] = MAJORITY_LABELS, "plain"
+        may_be_cut_off = view.is_preview and (sides or view.are_faults_unread)
+        if node.status == "up" and (may_be_cut_off or may_lead_unread(view, node)):
+            labels, _ = status_labels(node, elections, phases)
+            cells[x] = [f"{label.rstrip('?')}?" for label in labels], "dim"
     return _spaced_line(["state"] if elections else [], cells, columns)
 
 
@@ -154,7 +165,7 @@ def heartbeat_line(view: ClusterView, columns: Columns, glyphs: Glyphs) -> Canva
     if clock is None:
         is_recorded = view.header is None or view.header.level != "counters"
         none = "none seen" if view.skipped else "none so far"
-        note = none if is_recorded else "not recorded"
+        note = NOT_READ if view.is_preview else none if is_recorded else "not recorded"
         start = min(first + 1, columns.label_x - len(note))
         _write_title(line, titles, min(first, start))
         line.write(start, note, "dim")
@@ -171,9 +182,7 @@ def heartbeat_line(view: ClusterView, columns: Columns, glyphs: Glyphs) -> Canva
 def _numbers(view: ClusterView, columns: Columns) -> Canvas:
     """Write each node's number. In narrow columns, a repeated one makes room for the others."""
     servers = _servers(view, columns)
-    numbers = {
-        x: "-" if node.number in (None, ZERO) else str(node.number) for x, node in servers.items()
-    }
+    numbers = {x: _number_text(view, node) for x, node in servers.items()}
     paints = {x: "plain" if node.status == "up" else "dim" for x, node in servers.items()}
     if any(len(number) >= columns.step for number in numbers.values()):
         words = _with_dittos(numbers, servers)
@@ -187,12 +196,20 @@ def _numbers(view: ClusterView, columns: Columns) -> Canvas:
     return _spaced_line(["number"], cells, columns)
 
 
+def _number_text(view: ClusterView, node: NodeView) -> str:
+    """Return a node's number, "-" if it has none, and "?" for what a preview cannot tell."""
+    if node.number is None and view.is_preview:
+        return "?"
+    text = "-" if node.number in (None, ZERO) else str(node.number)
+    return f"{text}?" if view.is_preview and not node.number_seen else text
+
+
 def _with_dittos(numbers: Mapping[int, str], servers: Mapping[int, NodeView]) -> dict[int, str]:
     """Replace each number that repeats that of the node of the same role to its left."""
     words = dict(numbers)
     for left, x in pairwise(numbers):
         is_repeated = numbers[x] == numbers[left] and servers[x].role == servers[left].role
-        if is_repeated and numbers[x] != "-":
+        if is_repeated and numbers[x] not in ("-", "?"):
             words[x] = DITTO
     return words
 
@@ -268,6 +285,8 @@ def status_labels(node: NodeView, elections: bool, phases: bool) -> tuple[tuple[
     """Return the words for a node's status, the longest first, and their style."""
     if not node.status_seen:
         return ("not seen", "?"), "dim"
+    if node.status == "crashed" and node.changed is None:  # it may be a power cut or a wipe
+        return ("CRASHED?", "DOWN?", "?"), "down"
     if node.status != "up":
         return STATUS_LABELS[node.standing], "down"
     if not node.admission_seen:

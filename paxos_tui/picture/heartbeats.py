@@ -34,21 +34,25 @@ class HeartbeatClock(NamedTuple):
         interval: the usual number of seconds between two heartbeats.
         first: the time of the oldest heartbeat that any node remembers.
         senders: the leaders that are sending heartbeats.
+        max_marks: how many of a strip's marks a preview has read; None for all.
     """
 
     now: float
     interval: float
     first: float
     senders: tuple[str, ...]
+    max_marks: int | None = None
 
 
 def heartbeat_clock(view: ClusterView) -> HeartbeatClock | None:
-    """Measure the heartbeat interval; return None if the view has no heartbeat."""
+    """Measure the heartbeat interval; return None without a heartbeat, or too few in a preview."""
     nodes = [node for node in view.nodes.values() if node.heartbeats]
     if not nodes:
         return None
     # The sender's own times are free of the network's losses and delays.
     sender = max(nodes, key=lambda node: (node.heartbeat_from == node.name, node.heartbeats[-1]))
+    if view.is_preview and len(sender.heartbeats) <= MAX_SAMPLES:
+        return None
     latest = islice(reversed(sender.heartbeats), MAX_SAMPLES + 1)
     gaps = [later - earlier for later, earlier in pairwise(latest)]
     gaps = [gap for gap in gaps if gap >= MIN_INTERVAL]
@@ -56,7 +60,8 @@ def heartbeat_clock(view: ClusterView) -> HeartbeatClock | None:
     first = min(node.heartbeats[0] for node in nodes)
     since = view.now - HEARD_INTERVALS * interval
     senders = tuple(leader.name for leader in view.leaders if _is_sending(leader, since))
-    return HeartbeatClock(view.now, interval, first, senders)
+    max_marks = int((view.now - first) / interval) - 2 if view.is_preview else None
+    return HeartbeatClock(view.now, interval, first, senders, max_marks)
 
 
 def _is_sending(leader: NodeView, since: float) -> bool:
@@ -95,6 +100,8 @@ def heartbeat_strip(
     Time that the view knows nothing about is blank, because a dot would mean a missed beat.
     """
     marks = list(islice(_marks(node, clock, glyphs), width)) if clock is not None else []
+    if clock is not None and clock.max_marks is not None:
+        marks = [*marks[: clock.max_marks], *"?" * width][:width]
     marks += [" "] * (width - len(marks))
     heard = paint if node.status == "up" else "dim"
     missed = "fault" if node.status == "up" else "down"

@@ -8,6 +8,7 @@ from rich.cells import cell_len
 
 from paxos_engine import CellState, ClusterView, Command, NoOp, Value
 from paxos_engine.trace.view.reachability import votes_needed
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.picture.columns import NARROW, Columns
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped
 from paxos_tui.picture.value_names import rival_values, value_label
@@ -165,6 +166,10 @@ def cell_glyph(
         return glyphs.unsynced, "fault"
     if state in HOLDS and shown is not None and cell.value != shown:
         return glyphs.differs, "accepted"
+    if state is CellState.UNSEEN and view.is_preview:
+        is_proposed = view.matrix.cell(node, instance).state is CellState.PROPOSED
+        is_open = instance > view.nodes[node].applied_up_to > 0
+        return (glyphs.proposed, "accepted") if is_proposed and is_open else ("?", "dim")
     return cell_sign(state, glyphs, is_leader=is_leader)
 
 
@@ -229,7 +234,7 @@ def _open_label(view: ClusterView, instance: int, width: int) -> tuple[str, str]
     """Return the text and the remark of a row without a chosen value, for `width` cells."""
     text = _candidate_text(view, instance)
     if view.is_incomplete(instance):
-        return text, "outcome not seen"
+        return text, NOT_READ if view.is_preview else "outcome not seen"
     if not has_divided_votes(view, instance, view.candidate(instance)):
         return text, "open"
     for remark in DIVIDED_REMARKS:

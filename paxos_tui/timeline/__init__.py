@@ -16,6 +16,9 @@ or paints, so the screen treats every kind of run alike. `Timeline` holds four p
   applies the entries from there on. Views only go forward, so a step back is a seek too.
 - The *log* owns the selection, the filter and the opened folds. Selecting a line moves the cursor.
 
+After a far jump in a file, the screen first shows a *preview* (`previewing.py`): another cursor,
+with a source and an index of its own, which begin shortly before the target.
+
 What always holds:
 
 1. The index never goes back. A lab that undoes a move makes a new index, and a new cursor.

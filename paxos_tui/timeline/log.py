@@ -28,7 +28,7 @@ class TimelineLog:
     def __init__(self, cursor: Cursor, *, is_live: bool) -> None:
         self.filter_text = ""
         self.cleared_seq = 0  # rows up to this event are hidden
-        self.startup_seq = 0  # a lesson leaves out the rows up to this event
+        self.startup_seq = 0  # a lesson or a preview leaves out the rows up to this event
         self.shows_elections = True
         self.pace: Pace | None = None  # of a live cluster
         self.expanded_rows: set[int] = set()  # the `seq` of each row that lists its messages
@@ -90,9 +90,26 @@ class TimelineLog:
         self._selection_before_seek = None
         self._search = RowSearch(len(cursor.source.header.acceptors))  # a `seq` may be reused
 
+    def switch_cursor(self, cursor: Cursor, startup_seq: int, *, keeps_selection: bool) -> None:
+        """Change between a recording's exact cursor and a preview, which has a `startup_seq`."""
+        selection = self.selection if keeps_selection else None
+        is_cleared_in_preview = self.cleared_seq > self.startup_seq > 0
+        self.replace_cursor(cursor, ())
+        self.startup_seq = startup_seq
+        if selection:
+            self._selection = selection._replace(ladder=cursor.rows(), cursor_moves=cursor.moves)
+        if not self._is_preview:
+            self._move_anchor(self.seq)
+            if is_cleared_in_preview:  # the folds must count from an exact row
+                self._folded.clear(self.cleared_seq, self.ladder())
+
     @property
     def _cursor_seq(self) -> int:
         return self._cursor.place.entry.seq
+
+    @property
+    def _is_preview(self) -> bool:
+        return self._cursor.view.is_preview
 
     @property
     def _is_scripted(self) -> bool:
@@ -118,7 +135,8 @@ class TimelineLog:
         has_adversary = index.outline.has_adversary and not self._is_simulated
         commands = index.milestones.commands
         is_busy = commands.has_load or has_adversary or bool(commands.staged)
-        return is_busy and not self._is_scripted
+        # A fold sums up the past, which a preview has not read.
+        return is_busy and not (self._is_scripted or self._is_preview)
 
     @property
     def is_under_load(self) -> bool:
@@ -134,7 +152,7 @@ class TimelineLog:
     def has_all_rows(self) -> bool:
         """Whether `ladder` returns the rows of the whole run."""
         ladder = self.ladder()
-        is_whole = ladder is self._cursor.index.ladder and not ladder.dropped
+        is_whole = ladder is self._cursor.index.ladder and not (ladder.dropped or self._is_preview)
         return is_whole and (self._is_live or self._cursor.is_indexed)
 
     def ladder(self) -> Ladder:
@@ -307,6 +325,14 @@ class TimelineLog:
             self._selection = Selection(after, after, self.ladder(), cursor.moves)
         return moved
 
+    def reach(self, rows: int) -> int:
+        """Return how much of `move(rows)` is possible without leaving a preview."""
+        if not self._is_preview or (rows > 0 and self._cursor.is_indexed):
+            return rows
+        lines = self.lines()
+        count = len(list(stops(lines, self.selected_row(lines), rows, self.shows)))
+        return max(-count, min(rows, count))
+
     def move(self, rows: int) -> bool:
         """Move the selection down by `rows` lines, or up if negative; False at either end."""
         lines = self.lines()
@@ -355,7 +381,7 @@ class TimelineLog:
 
     def go_to_now(self) -> None:
         """Go to the present, or to the end of what is recorded, and close all folds."""
-        self._folded.opened.clear()
+        self.close_folds()
         if self._cursor.source.is_growing:
             self._cursor.follow()
         else:
@@ -400,6 +426,10 @@ class TimelineLog:
         if not self._folded.is_unread(fold):
             self._folded.opened.append(fold)
         self.go_to_row(fold.seq)
+
+    def close_folds(self) -> None:
+        """Close all folds."""
+        self._folded.opened.clear()
 
     def close_fold(self) -> None:
         """Close the fold with the selected row, or else the last one opened."""

@@ -4,13 +4,15 @@ import asyncio
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Entry
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.reading import Reading
 from paxos_tui.console.handlers.slow_motion import SlowMotion
-from paxos_tui.console.widgets.instances import InstanceTable
+from paxos_tui.console.widgets.instances import Instances, InstanceTable
+from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
 
@@ -59,19 +61,23 @@ class SeekHandler(Handler):
         self._reach_shown = False  # the user was told that the start of the run is gone
         self._rest_until = 0.0  # no seeking before this time
         self._waiting_key: Callable[[], None] | None = None  # acts when the cursor arrives
+        self._key_needs_past = False  # that key also waits for the end of a preview
 
     @property
     def sought_instance(self) -> int | None:
         """The instance that the user went to, while the cursor is still there."""
         entry, instance = self._sought or (None, None)
-        return instance if entry is self.timeline.entry else None
+        return instance if entry == self.timeline.entry else None
 
     # --- keys ----------------------------------------------------------------------------
 
     def rows(self, rows: int) -> None:
         """Move forward by `rows` lines of the message log, or back if negative."""
+        if not (reach := self.timeline.log.reach(rows)):
+            self.await_past(partial(self.rows, rows))
+            return
         with self._moving_cursor():
-            if not self.timeline.log.move(rows):
+            if not self.timeline.log.move(reach):
                 self._warn_at_edge(rows)
 
     def row(self, seq: int) -> None:
@@ -106,6 +112,10 @@ class SeekHandler(Handler):
 
     def step(self, step: int) -> None:
         """Go one event forward or back."""
+        timeline = self.timeline
+        if timeline.view.is_preview and timeline.seq + step <= timeline.log.startup_seq:
+            self.await_past(partial(self.step, step))
+            return
         with self._moving_cursor():
             if not self.timeline.log.step(step):
                 self._warn_at_edge(step)
@@ -240,6 +250,9 @@ class SeekHandler(Handler):
     def show_violation(self) -> None:
         """Open the violation screen."""
         self._violation_pending = False
+        if self.timeline.view.is_preview:
+            self.await_past(self.show_violation)
+            return
         from paxos_tui.console.screens.help import ViolationScreen  # noqa: PLC0415 - slow to import
 
         self.dialogs.open(ViolationScreen(self.timeline.explanation))
@@ -257,8 +270,18 @@ class SeekHandler(Handler):
             self._show_waiting()
         return not self.timeline.is_seeking
 
+    def await_past(self, retry: Callable[[], None]) -> None:
+        """Call `retry` when the exact view replaces the preview, unless other input comes first."""
+        if self.timeline.player.playing:
+            self.timeline.player.toggle()  # the key is meant for this moment
+        self._waiting_key = retry
+        self._key_needs_past = True
+        self._show_waiting()
+
     def _show_waiting(self) -> None:
         way = f"The cursor is still on its way ({self.timeline.seek_percent} %)."
+        if self.timeline.view.is_preview and not self.timeline.is_seeking:
+            way = f"This needs the earlier events ({self.timeline.verdict.unchecked})."
         self.dialogs.show_status(f"{way} Wait, or any key cancels.")
 
     def cancel_seek(self) -> bool:
@@ -300,6 +323,7 @@ class SeekHandler(Handler):
     def forget_waiting_key(self) -> None:
         """Cancel a key that is not done yet. It could take the focus from a later prompt."""
         self.reading.cancel_key()
+        self._key_needs_past = False
         if self._waiting_key is not None:
             self._waiting_key = None
             self.dialogs.clear_status()
@@ -391,7 +415,10 @@ class SeekHandler(Handler):
             return True
         was_opening = self.timeline.is_opening
         was_seeking = self.timeline.is_seeking
+        was_preview = self.timeline.view.is_preview
         has_more = self.timeline.work_once()
+        if was_preview and not (was_seeking or self.timeline.view.is_preview):
+            self._replace_preview()
         if was_opening and not self.timeline.is_opening and self.timeline.narrated is None:
             self._violation_pending = self.timeline.violation is not None
         if not self.timeline.is_seeking:
@@ -399,6 +426,19 @@ class SeekHandler(Handler):
                 self.dialogs.warn(visible(missing, full=True))
             self._finish_seek()
         return has_more
+
+    def _replace_preview(self) -> None:
+        """Give the exact view to the lists in which the user has chosen a row."""
+        if self.timeline.is_seeking:  # damage has kept it from the previewed event
+            self.forget_waiting_key()
+        for table in self.main.query(LineTable):
+            if table.view is not None and not table.follow and table.size:
+                restore = table.bookmark()
+                if isinstance(table, Instances):
+                    table.set_run(self.timeline)
+                table.show(self.timeline.view)
+                restore()
+        self.main.redraw()
 
     def _finish_seek(self) -> None:
         instance = self._seeking
@@ -416,7 +456,8 @@ class SeekHandler(Handler):
             self.timeline.finish_seek()  # quick, because the row is near
         elif self._violation_pending:
             self.show_violation()
-        if self._waiting_key is not None:
+        is_held = self._key_needs_past and self.timeline.view.is_preview
+        if self._waiting_key is not None and not is_held:
             self.main.app.call_later(self._waiting_key)
             self.forget_waiting_key()
 

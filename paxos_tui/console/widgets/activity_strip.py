@@ -2,13 +2,14 @@
 
 from textual import events
 
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.activity.series import MAX_SECONDS
 from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.console.actions import CHART
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import DrawnLines
-from paxos_tui.picture.activity_strip import ActivityStripPicture, strip_cells
-from paxos_tui.picture.parts import Glyphs
+from paxos_tui.picture.activity_strip import TITLE, ActivityStripPicture, strip_cells
+from paxos_tui.picture.parts import Glyphs, Part
 from paxos_tui.timeline.timeline import Timeline
 
 
@@ -35,6 +36,12 @@ class ActivityStrip(DrawnLines):
             self._picture = None
             self._picture_key = None
             self._lines = []
+            return
+        if timeline.view.is_preview:  # its scale depends on the whole run
+            self._picture = None
+            self._picture_key = None
+            self._lines = [[Part(TITLE, "strong")], [Part(NOT_READ, "dim")]]
+            self.refresh_changed()
             return
         window = self._window_for(timeline, cells)
         is_present = timeline.follows or not window.intervals

@@ -1,8 +1,9 @@
 """The instance tables: one for all nodes, and one for the selected node."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import ClassVar, Final, Self
 
 from rich.cells import cell_len
@@ -79,6 +80,10 @@ class InstanceTable(LineTable):
             self.action_move(self.cursor - number)
             self._selected_version = self.view.version
 
+    def bookmark(self) -> Callable[[], None]:
+        """Return a function that selects the same instance again."""
+        return partial(self.select, self.instance_at_cursor)
+
     def show(self, view: ClusterView) -> Self:
         """Paint `view`. Unless the user works in the table, a selection ends when time moves."""
         if self._selected_version not in (None, view.version):
@@ -108,7 +113,7 @@ class Instances(InstanceTable):
 
     def __init__(self, name: str) -> None:
         super().__init__(name)
-        self._commands: NotableCommands | None = None  # None until a load has begun
+        self._commands: NotableCommands | None = None  # None before a load, and in a preview
         self._violated: list[int] = []
         self._typed: dict[int, Value] = {}
         self._stretches: list[range] = []  # empty while each instance has a row
@@ -122,7 +127,7 @@ class Instances(InstanceTable):
         is_scripted = timeline.takes_moves or timeline.header.is_scripted
         commands = timeline.notable_commands
         has_load = commands.load_seq <= timeline.seq and not is_scripted
-        self._commands = commands if has_load else None
+        self._commands = commands if has_load and not timeline.view.is_preview else None
         violation = timeline.verdict.violation if has_load else None
         named = dict(violation.fields).get("instance", "") if violation else ""
         self._violated = [int(named)] if re.fullmatch(r"[0-9]{1,19}", named) else []
@@ -445,7 +450,7 @@ class NodeTable(InstanceTable):
 
     def counters(self) -> str:
         """Format the node's counters, omitting heartbeats, which change constantly."""
-        if self.view is None or self.node not in self.view.nodes:
+        if self.view is None or self.node not in self.view.nodes or self.view.is_preview:
             return ""
         node = self.view.nodes[self.node]
         names = {name: name for name in ("learned", "promised", "accepted")} | {"rejected": "nacks"}

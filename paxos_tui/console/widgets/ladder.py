@@ -8,6 +8,7 @@ from textual import events
 from textual.binding import Binding, BindingType
 
 from paxos_engine.ladder.rows import FaultState, Row
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
@@ -124,6 +125,7 @@ class LadderPane(Drawn, can_focus=True):
         painter.revealed_seq = timeline.revealed_seq
         painter.opened = log.opened
         painter.trouble = trouble
+        painter.is_preview = timeline.view.is_preview
         painter.slow_now = timeline.slow_now
         if log.is_folded and not log.filter_text:
             painter.is_quiet = lambda row: log.is_load(row) and not log.opened
@@ -333,6 +335,8 @@ def _heading(
         right = f"only rows with: {visible(log.filter_text, 30)}  escape shows all"
     elif log.cleared_seq:
         right = "cleared  escape shows all"
+    elif timeline.view.is_preview:
+        right = f"? may change: earlier rows are {NOT_READ}"
     elif pane.legend is not None:
         right = pane.legend
     else:

@@ -8,7 +8,7 @@ from paxos_engine.ladder.rows import NOW, Row
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.folds import draw_fold
-from paxos_tui.picture.parts import CHANGED, Glyphs, Part
+from paxos_tui.picture.parts import CHANGED, Glyphs, Part, clipped
 from paxos_tui.picture.rows import draw, draw_message, quieter
 from paxos_tui.picture.trouble import NO_TROUBLE
 from paxos_tui.text import counted
@@ -29,6 +29,7 @@ class RowRenderer:
     revealed_seq = NOW  # later rows are drawn as of this `seq`
     opened: Sequence[Fold] = ()  # their rows get a bar in the margin
     trouble = NO_TROUBLE  # at the cursor
+    is_preview = False  # earlier events may yet regroup its rows, and add remarks
     slow_now: float | None = None  # the time, if messages are drawn on their way
 
     def __init__(
@@ -77,6 +78,9 @@ class RowRenderer:
             first, *parts = draw(
                 row, self.columns, self._acceptors, at, self._glyphs, self.trouble, self.slow_now
             )
+        if self.is_preview:
+            first, *parts = clipped([first, *parts], self.columns.width - 3)
+            parts.append(Part(" ?", "dim"))
         if any(fold.covers(row.seq) for fold in self.opened):
             first = Part(self._glyphs.alive + first.text[1:], first.paint)
         return [first, *parts]

@@ -1,5 +1,6 @@
 """A virtualised table that renders only the visible rows, however many there are."""
 
+from collections.abc import Callable
 from typing import ClassVar, Final, Self
 
 from rich.cells import cell_len
@@ -11,6 +12,7 @@ from textual.reactive import reactive
 from textual.scroll_view import ScrollView
 
 from paxos_engine import ClusterView
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.console.textual_private.widgets import set_virtual_size
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped
@@ -42,6 +44,9 @@ class LineTable(ScrollView, Drawn, can_focus=True):
 
     HEADING_MARGIN: ClassVar[int] = MARGIN
 
+    SUMS_UP_PAST: ClassVar = False
+    """Whether its rows need all earlier events, so that a preview has none."""
+
     cursor: reactive[int] = reactive(0, repaint=False)
     follow: reactive[bool] = reactive(True, repaint=False)
 
@@ -71,6 +76,10 @@ class LineTable(ScrollView, Drawn, can_focus=True):
     def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes whenever the table's content changes."""
         raise NotImplementedError
+
+    def is_unread(self, view: ClusterView) -> bool:
+        """Return whether `view` is a preview that has read too little for any row."""
+        return view.is_preview and (self.SUMS_UP_PAST or not self.row_count())
 
     # --- painting ------------------------------------------------------------------------
 
@@ -127,6 +136,8 @@ class LineTable(ScrollView, Drawn, can_focus=True):
                 for part in self.heading(width - self.HEADING_MARGIN)
             ]
             return DrawnLine(tuple(clipped(named, width)))
+        if self.is_unread(self.view):
+            return DrawnLine((Part(NOT_READ, "dim"),) if y == 1 else ())
         position = y - 1 + self.scroll_offset.y
         if position >= self._count:
             return DrawnLine()
@@ -178,6 +189,11 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         self.cursor = 0
         self.follow = True
         self._show_cursor()
+
+    def bookmark(self) -> Callable[[], None]:
+        """Return a function that finds the cursor's row again, after older rows were added."""
+        number = self.cursor
+        return lambda: self.action_move(self._row_at(number) - self._row_at(self.cursor))
 
     def set_active(self, is_active: bool) -> None:
         """Note whether the user works in this table. One that is left follows again."""

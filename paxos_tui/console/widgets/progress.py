@@ -34,7 +34,9 @@ class Progress(Line):
         if timeline.is_at_end and not growing:
             glyph = "■"
             state = "at the end"
-        count = f"event {timeline.position:,} of {timeline.count:,}{' so far' if growing else ''}"
+        doubt = "?" if timeline.view.is_preview else ""  # events may be missing from the file
+        count = f"event {timeline.position:,}{doubt} of {timeline.count:,}{doubt}"
+        count += " so far" if growing else ""
         speed = f"  {timeline.player.speed:g}x" if playing or timeline.player.speed != 1 else ""
         foot = f"  {timeline.view.now:.3f} s{speed}  "
         state = f"{glyph} {state}  " if width >= WIDE else f"{glyph} "

@@ -5,6 +5,7 @@ from typing import Final
 from rich.cells import cell_len
 
 from paxos_engine import ClusterView, NodeView
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import fit, fit_middle, visible
@@ -32,6 +33,12 @@ class StatePane(LineTable):
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one leader or one key."""
+        view = self.view
+        if view and view.is_preview and not all(node.applied for node in view.leaders):
+            return [Part("? ", "dim"), *self._row(number, width - 2)]  # that one may be ahead
+        return self._row(number, width)
+
+    def _row(self, number: int, width: int) -> list[Part]:
         assert self.view is not None
         leaders = self.view.leaders
         if number < len(leaders):
@@ -39,11 +46,14 @@ class StatePane(LineTable):
             target = self.view.behind(node)
             activity = f", {progress(node, target)}" if target or node.fetched is not None else ""
             text = f"{node.applied_up_to:,} applied{activity}  {node.state_hash or '-'}"
+            if self.view.is_preview and node.applied is None:
+                text = NOT_READ
             return [column(node.name, self._key_width(width), "strong"), Part(text, "chosen")]
         ahead = self._ahead()
         assert ahead is not None
         if number == len(leaders) + len(ahead.items):
-            return [Part(fit(MISSING_KEYS_NOTE, width), "dim")]
+            note = f"older keys are {NOT_READ}" if self.view.is_preview else MISSING_KEYS_NOTE
+            return [Part(fit(note, width), "dim")]
         key = sorted(ahead.items)[number - len(leaders)]
         value = ahead.items[key]
         # A key that is too long for its column takes half the row, or all that its value leaves.

@@ -9,6 +9,7 @@ from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.gap_ranges import GapRange
 from paxos_engine.trace.view.holdings import Holding, runs_of
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.picture.heads import status_labels
 from paxos_tui.picture.heartbeats import (
     HEARD_INTERVALS,
@@ -80,9 +81,7 @@ class PanePainter:
         if rows["instances"]:
             runs = fit_runs(self._runs[node.name], rows["instances"], self._contested)
             top += instance_lines(self._view, node, runs, width, self._glyphs)
-        messages = message_lines(
-            self._view, node, rows["messages"], width, has_times=self._has_times
-        )
+        messages = self._message_lines(node, rows["messages"], width)
         body = [
             *padded(top, rows["hears"] + rows["instances"]),
             *gaps[: rows["gaps"]],
@@ -91,6 +90,13 @@ class PanePainter:
         if node.status != "up":
             body = [line._replace(parts=_dimmed(line.parts)) for line in body]
         return [PaneLine(self._title(node, width, is_selected)), *body]
+
+    def _message_lines(self, node: NodeView, rows: int, width: int) -> list[PaneLine]:
+        """Return a node's last messages. A preview may lack some peers, or an "again"."""
+        mark = [Part(" ?", "dim")] if self._view.is_preview else []
+        width -= width_of(mark)
+        lines = message_lines(self._view, node, rows, width, has_times=self._has_times)
+        return [line._replace(parts=[*mark, *line.parts]) for line in lines] if mark else lines
 
     def _find_contested(self) -> Iterator[int]:
         """Yield each leader's first open proposal, and each acceptor's last vote that has lost."""
@@ -145,6 +151,8 @@ class PanePainter:
         numbers = self._numbers(node)
         if node.status != "up":
             numbers = [_dimmed(way) for way in numbers]
+        if self._view.is_preview and node.role == "leader" and node.phase != "following":
+            numbers = [[*way, Part(" ?", "dim")] for way in numbers]  # it may have lost its quorum
         return [[*status, *way] for way in numbers]
 
     def _numbers(self, node: NodeView) -> list[list[Part]]:
@@ -221,6 +229,8 @@ class PanePainter:
         view = self._view
         if node.role != "leader" or node.status == "crashed" or not self._has_elections:
             return []
+        if view.is_preview:
+            return [PaneLine([Part(f" gaps {NOT_READ}", "dim")])]
         own = [gap for gap in self._gaps if gap.node == node.name]
         still_open = [gap for gap in own if gap.outcome == "open"]
         holes = [run for run in self._runs[node.name] if run.holding is Holding.NOTHING]

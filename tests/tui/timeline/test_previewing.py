@@ -1,0 +1,243 @@
+"""A far jump shows a preview at once, and the exact view takes over when all before is read."""
+
+import gzip
+import os
+
+import pytest
+
+from paxos_engine import Entry, TraceFile, instance_of
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_tui.console.screens.help import ViolationScreen
+from paxos_tui.timeline.previewing import PreviewingTimeline
+from paxos_tui.timeline.timeline import RecordedTimeline
+from tests.tui.driving import open_run
+from tests.tui.timeline.previews import (
+    eventful_run,
+    open_held,
+    save,
+    shrink_previews,
+    with_violation,
+)
+from tests.virtual_time import current_runner
+
+_RUNS: list[list[Entry]] = []
+
+
+@pytest.fixture
+def entries(monkeypatch) -> list[Entry]:
+    shrink_previews(monkeypatch)
+    if not _RUNS:
+        _RUNS.append(eventful_run(5, 3, has_faults=False))
+    return _RUNS[0]
+
+
+@pytest.fixture
+def path(entries, tmp_path):
+    return save(tmp_path / "run.jsonl", entries)
+
+
+def jumped(path, move="go_to_now", *arguments, kind=PreviewingTimeline):
+    timeline = kind(TraceFile(path), "")
+    timeline.halt()
+    getattr(timeline, move)(*arguments)
+    timeline.finish_seek()
+    return timeline
+
+
+def ending(timeline):
+    """Do all the work that is left, and return what the user has then."""
+    while timeline.work_once():
+        pass
+    return timeline.place, timeline.verdict, timeline.follows, timeline.pop_missed_target()
+
+
+@pytest.mark.parametrize("suffix", [".jsonl", ".gz"])
+@pytest.mark.parametrize("move", ["go_to_now", "go_to_event", "go_to_time", "go_to_instance"])
+@pytest.mark.quick_one_in(7)
+def test_a_jump_reads_only_its_lead_in_and_ends_as_without(move, suffix, entries, tmp_path) -> None:
+    path = save(tmp_path / f"run{suffix}", entries)
+    goal = next(filter(instance_of, entries[-1_500:]))
+    targets = {"go_to_event": [goal.seq], "go_to_time": [goal.t], "go_to_now": []}
+    arguments = targets.get(move, [instance_of(goal)])
+    timeline = jumped(path, move, *arguments)
+    exact = jumped(path, move, *arguments, kind=RecordedTimeline)
+    assert timeline.view.is_preview
+    assert timeline.indexed_count == 0
+    assert timeline.entry == exact.entry
+    assert timeline.verdict.label == "NOT CHECKED: 0 % read"
+    assert ending(timeline) == ending(exact)
+    assert timeline.verdict.label == "SAFE"
+
+
+def test_a_near_target_or_a_single_block_gets_no_preview(path, tmp_path) -> None:
+    assert not jumped(path, "go_to_event", 650).view.is_preview
+    whole = tmp_path / "whole.gz"
+    whole.write_bytes(gzip.compress(path.read_bytes(), 1))
+    assert not jumped(whole, "go_to_event", 2_000).view.is_preview
+
+
+@pytest.mark.parametrize("move", [("go_to_now",), ("go_to_event", 2_500), ("go_to_event", 10**9)])
+@pytest.mark.parametrize("line", [500, 2_400, -1])
+@pytest.mark.quick_one_in(9)
+def test_a_damaged_file_ends_as_without_a_preview(move, line, path) -> None:
+    lines = path.read_bytes().splitlines(keepends=True)
+    lines[line] = lines[line][:30]
+    path.write_bytes(b"".join(lines))
+    os.utime(path, (0, 0))
+    assert ending(jumped(path, *move)) == ending(jumped(path, *move, kind=RecordedTimeline))
+
+
+def test_end_follows_a_growing_file_once_it_is_read(entries, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(TraceFile, "is_growing", True)
+    path = save(tmp_path / "run.jsonl", entries[:2_000])
+    timeline = jumped(path)
+    assert timeline.view.is_preview
+    with path.open("ab") as file:
+        file.writelines(map(to_line, entries[2_000:2_200]))
+    ending(timeline)
+    assert timeline.follows
+    assert timeline.seq == 2_199
+
+
+@pytest.mark.parametrize("second", [("go_to_start",), ("go_to_event", 2_000)])
+def test_a_cancelled_jump_leaves_the_preview_that_was_shown(second, path) -> None:
+    timeline = jumped(path)
+    cursor = timeline.cursor
+    getattr(timeline, second[0])(*second[1:])
+    assert "escape cancels" in timeline.notes[0]
+    timeline.cancel_seek()
+    assert (timeline.cursor, timeline.is_seeking) == (cursor, False)
+    assert ending(timeline)[0] == cursor.place
+
+
+def test_a_jump_that_is_cancelled_at_any_step_leaves_the_user_in_place(path) -> None:
+    timeline = jumped(path, "go_to_event", 100)
+    timeline.go_to_now()
+    for _ in range(5):
+        timeline.work_once()
+        assert (timeline.seq, timeline.is_seeking) == (100, True)
+    timeline.cancel_seek()
+    assert ending(timeline)[0].entry.seq == 100
+
+
+def test_a_missing_target_leaves_the_preview(path) -> None:
+    timeline = jumped(path, "go_to_event", 2_000)
+    timeline.go_to_instance(10**6)
+    timeline.finish_seek()
+    assert timeline.pop_missed_target() == "instance 1,000,000"
+    assert ending(timeline)[0].entry.seq == 2_000
+
+
+def test_playback_goes_on_through_the_change(path) -> None:
+    timeline = jumped(path, "go_to_event", 2_000)
+    timeline.player.toggle()
+    timeline.play(0.05, lambda: False)
+    moment = timeline.seq, timeline.view.now
+    ending(timeline)
+    assert (timeline.seq, timeline.view.now) == moment
+    timeline.play(1.0, lambda: False)
+    assert timeline.seq > moment[0]
+
+
+async def test_escape_cancels_a_jump_and_keeps_the_selected_row(path, monkeypatch) -> None:
+    def slowly(timeline, jump, goal):
+        while True:
+            current_runner().now += 0.01
+            yield 0.5
+
+    async with open_held(path) as console:
+        await console.press("end", "up", "up")
+        before = console.app.timeline.log.selected_seq, console.cursor_row()
+        monkeypatch.setattr(PreviewingTimeline, "_preview", slowly)
+        monkeypatch.setattr(current_runner(), "cpu_clock", current_runner().clock)
+        await console.press("end")
+        await console.wait_for_status("going to the end (50 %): escape cancels")
+        await console.press("escape")
+        assert console.last_message() == "Cancelled."
+        assert console.app.timeline.log.selection.seq == before[0]
+        assert console.cursor_row() == before[1]
+
+
+async def release(console) -> None:
+    console.app.timeline.release()
+    await console.until(lambda: "SAFE" in console.top())
+    await console.settle()
+
+
+async def test_the_exact_view_keeps_the_place_the_filter_and_the_pane(path) -> None:
+    async with open_held(path, (200, 50)) as console:
+        await console.press("end", "/", *"accept", "enter", "up", "up")
+        assert "NOT CHECKED: 0 % read" in console.top()
+        await console.press("tab", "up", "up", "up")
+        table = console.pane("instances")
+        timeline = console.app.timeline
+        before = timeline.seq, timeline.log.selected_seq, table.instance_at_cursor
+        await release(console)
+        assert (timeline.seq, timeline.log.selected_seq, table.instance_at_cursor) == before
+        assert (timeline.log.filter_text, console.app.main.active) == ("accept", "instances")
+        assert "not read yet" not in console.screen()
+
+
+@pytest.mark.parametrize("key", ["<", "e", "y", "O", "T", "i"])
+@pytest.mark.quick_one_in(6)
+async def test_what_needs_the_past_waits_and_gives_the_usual_result(key, path) -> None:
+    def result(console):
+        main = console.app.main
+        saved = [file.read_text() for file in path.parent.glob("paxos-tui-ladder-*.txt")]
+        for file in path.parent.glob("paxos-tui-ladder-*"):
+            file.unlink()
+        return console.app.timeline.seq, main.why.text, type(console.app.screen), saved
+
+    async with open_run(TraceFile(path)) as console:
+        await console.press("end", key)
+        await console.settle()
+        usual = result(console)
+    async with open_held(path) as console:
+        await console.press("end")
+        before = result(console)
+        await console.press(key)
+        assert "(0 % read). Wait, or any key cancels." in console.last_message()
+        assert result(console) == before
+        console.app.timeline.release()
+        await console.until(lambda: not console.view.is_preview)
+        await console.settle()
+        assert result(console) == usual
+
+
+@pytest.mark.slow
+async def test_any_key_cancels_the_wait(path) -> None:
+    async with open_held(path) as console:
+        await console.press("end", "<", "n")
+        seq = console.app.timeline.seq
+        assert "any key cancels" not in console.status()
+        await release(console)
+        assert console.app.timeline.seq == seq
+
+
+@pytest.mark.parametrize("key", ["pageup", "left"])
+@pytest.mark.quick_one_in(2)
+async def test_going_before_the_preview_waits_for_the_past(key, path) -> None:
+    async with open_held(path) as console:
+        await console.press("end")
+        if key == "left":
+            console.app.timeline.cursor.go_to_event(console.app.timeline.log.startup_seq + 3)
+            console.app.timeline.finish_seek()
+        await console.press(*[key] * 5)
+        assert "any key cancels" in console.status()
+        seq = console.app.timeline.seq
+        assert seq >= console.app.timeline.log.startup_seq
+        await release(console)
+        assert console.app.timeline.seq < seq
+
+
+async def test_a_violation_is_announced_as_soon_as_it_is_found(entries, tmp_path) -> None:
+    async with open_held(save(tmp_path / "run.jsonl", with_violation(entries, 1))) as console:
+        await console.press("end")
+        assert "NOT CHECKED" in console.top()
+        console.app.timeline.limit = len(entries) - 300
+        await console.until(lambda: "NOT SAFE" in console.top())
+        assert console.view.is_preview
+        assert "% read" in console.status()
+        await console.press("!")
+        await console.until(lambda: isinstance(console.app.screen, ViolationScreen))
+        assert not console.view.is_preview
