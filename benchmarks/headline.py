@@ -14,7 +14,7 @@ from benchmarks.systems.compared import Case
 from benchmarks.traces import recordings
 from benchmarks.ui import console, keys
 
-BENCHMARKS: Final = ("latency", "throughput", "simulator", "recordings", "console")
+BENCHMARKS: Final = ("latency", "throughput", "simulator", "recordings", "preview", "console")
 """The benchmarks that run by default."""
 
 

@@ -24,7 +24,7 @@ from benchmarks.protocol import (
     takeover,
     throughput,
 )
-from benchmarks.traces import checks, lab, past, recordings, replay, trace
+from benchmarks.traces import checks, far_jumps, lab, past, recordings, replay, trace
 from benchmarks.ui import console, console_memory, sizes
 from paxos_engine import OutcomeUnknown
 
@@ -66,6 +66,7 @@ BENCHMARKS: Final[dict[str, Benchmark]] = {
     "serve": Benchmark("sixty visitors in the browser: memory, key to screen", serve.measure),
     "site": Benchmark("the static site: size, start, keys, 30 minutes of load", site.measure),
     "replay": Benchmark("opening, indexing and seeking a trace", replay.measure),
+    "preview": Benchmark("far jumps in a recording of 30,000 commands", far_jumps.measure),
     "growth": Benchmark("time and memory per command as the history grows", growth.measure),
     "storage": Benchmark("the log against bare writes, SQLite and LMDB", storage.measure),
     "rot": Benchmark("detection of flipped bits in the log", bit_rot.measure),
