@@ -56,12 +56,8 @@ STEPS: Final = (
         (Answer("s", "set x 1"),),
         ("★", "request set x 1", "accept #2", "accepted", "CHOSEN", "□", "■", "open session"),
     ),
-    Step(
-        "two-down",
-        ("1", "2", Answer("s", "incr x")),
-        ("DOWN", "accepted #3 by 3 of 5", "reply #3 '2'"),
-        seconds=1.0,
-    ),
+    Step("slow", ("-", "1", "2", Answer("s", "incr x")), ("SLOW MOTION", "▷"), seconds=1.4),
+    Step("two-down", ("+",), ("DOWN", "accepted #3 by 3 of 5", "reply #3 '2'"), seconds=2.5),
     Step(
         "three-down",
         ("3", Answer("s", "incr x")),
