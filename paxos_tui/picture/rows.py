@@ -331,23 +331,18 @@ def _reach(message: RowMessage, columns: Columns, slow_now: float | None) -> int
     return way[passed] + step if passed < len(way) else end
 
 
-def _links(
-    row: Row, at: int, columns: Columns, slow_now: float | None
-) -> list[tuple[int, int, str]]:
-    """Return the start, the end and the fate of each arrow in a row."""
-    positions = columns.positions
-    messages = [it for it in shown_messages(row, at) if {it.sender, it.to} <= positions.keys()]
-    if slow_now is not None and row.kind == "accepted" and row.number is not None:
-        # A vote in flight gets one head, that for the proposer, or the heads would fill the row.
-        proposer = row.number.leader
-        voters = {it.sender for it in messages if it.to == proposer and not it.fate}
-        messages = [
-            it for it in messages if it.fate or it.to == proposer or it.sender not in voters
-        ]
-    return [
-        (positions[message.sender], _reach(message, columns, slow_now), _drawn_fate(message, at))
-        for message in messages
-    ]
+def _in_slow_motion(row: Row, at: int) -> list[RowMessage]:
+    """Return the messages to draw. A retry in flight replaces the earlier tries on its link."""
+    flying = {
+        (message.sender, message.to): message
+        for message in row.until(at)
+        if not message.fate and message.to not in row.setting.down
+    }
+    ended = [it for it in shown_messages(row, at) if (it.sender, it.to) not in flying]
+    # A vote gets one head, that for the proposer, or the heads would fill the row.
+    proposer = row.number.leader if row.kind == "accepted" and row.number else ""
+    heads = [it for it in flying.values() if flying.get((it.sender, proposer), it) is it]
+    return [*ended, *heads]
 
 
 def _messages(
@@ -356,7 +351,12 @@ def _messages(
     """Draw each link once. Only what a node sends or receives in this row touches its column."""
     positions = columns.positions
     paint = _paint(row)
-    links = _links(row, at, columns, slow_now)
+    messages = shown_messages(row, at) if slow_now is None else _in_slow_motion(row, at)
+    links = [
+        (positions[message.sender], _reach(message, columns, slow_now), _drawn_fate(message, at))
+        for message in messages
+        if message.sender in positions and message.to in positions
+    ]
     crossed: set[int] = set()
     for start, end, _ in links:
         crossed.update(range(min(start, end) + 1, max(start, end)))

@@ -1,6 +1,7 @@
 """The ladder pane: a message sequence diagram of the run around the cursor."""
 
 from collections.abc import Iterable, Sequence
+from itertools import islice
 from typing import ClassVar, Final, NamedTuple
 
 from rich.cells import cell_len
@@ -9,6 +10,7 @@ from textual.binding import Binding, BindingType
 
 from paxos_engine.ladder.rows import FaultState, Row
 from paxos_engine.trace.view.resync import NOT_READ
+from paxos_engine.wire.pace import FLIGHT, REACTION
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
@@ -82,6 +84,8 @@ class LadderPane(Drawn, can_focus=True):
             log.resize(self._height, keeps_lines=log.selection is not None)
         elif log.is_folded and timeline.is_seeking and not log.selection:
             return  # the page stays until a jump has arrived
+        elif _is_landing(timeline, self._height):
+            return  # a frame now would show the answers of only some receivers
         self._painted = timeline, columns
         ladder = log.ladder()
         display_key = self._display_key(timeline, columns)
@@ -272,6 +276,16 @@ class LadderPane(Drawn, can_focus=True):
 
     def _do(self, name: str, *args: int) -> None:
         self.post_message(Do(name, *args))
+
+
+def _is_landing(timeline: Timeline, row_count: int) -> bool:
+    """Return whether messages of the newest rows are just arriving, in slow motion."""
+    now = timeline.slow_now
+    if now is None or timeline.is_stopped:
+        return False
+    rows = islice(reversed(timeline.latest_ladder.rows), row_count)
+    flying = (it for row in rows for it in row.messages if not (it.fate or it.delayed))
+    return any(0 <= now - message.t - FLIGHT < REACTION for message in flying)
 
 
 def _paused_page(painter: RowRenderer, log: TimelineLog, height: int) -> list[LadderLine]:

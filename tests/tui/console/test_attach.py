@@ -119,6 +119,8 @@ async def test_one_console_kills_the_primary_and_a_read_only_one_cannot_restart_
         async with attach(nodes, record=record) as console:
             killed = await kill_the_primary(console, nodes)
             await use_the_other_keys(console)
+            await console.press("end", "minus")
+            assert "cannot be slowed" in console.last_message()
         assert left_down_text(console.app.cluster).startswith(f"{killed} is still down")
         assert check_file(record).verdict == "safe"
         async with attach(nodes, readonly=True) as console:

@@ -41,8 +41,8 @@ async def submit_until_flying(console, label):
     await console.until(lambda: is_flying(console, label))
 
 
-def labels(ladder):
-    return [" ".join(part.text for part in row_label(row, 5)) for row in ladder.rows]
+def labels(rows):
+    return [" ".join(part.text for part in row_label(row, 5)) for row in rows]
 
 
 def real_time():
@@ -109,6 +109,27 @@ async def test_space_stops_the_cluster_and_a_fault_acts_at_once():
         assert row_with(console, "accept #3").count("▶") == 4  # although their sender has failed
 
 
+async def test_the_log_waits_until_all_receivers_have_had_their_turn(monkeypatch):
+    async with slow_console() as console:
+        await console.press("minus", "minus")
+        await submit_until_flying(console, "accept #3")
+        monkeypatch.setattr(console.cluster._parts.pumps["A5"], "receive_all", lambda limit: [])
+        await console.until(lambda: console.app.timeline.latest_ladder.rows[-1].what == "accepted")
+        await console.next_frame()
+        assert not row_with(console, "accepted #3")
+        await console.until(lambda: row_with(console, "accepted #3"))  # but not for long
+
+
+@pytest.mark.slow
+async def test_a_retry_is_seen_to_travel_in_the_row_of_the_earlier_tries():
+    async with slow_console() as console:
+        await console.press("1", "2", "3")
+        await console.submit("set x 1")
+        rows = console.app.timeline.latest_ladder.rows
+        await console.until(lambda: any("tries" in it for it in labels(rows) if "accept" in it))
+        await console.until(lambda: is_flying(console, "accept again"))
+
+
 async def test_what_a_paused_node_has_sent_arrives():
     async with slow_console() as console:
         await submit_until_flying(console, "accept #3")
@@ -169,12 +190,12 @@ async def test_no_overlapping_flight_is_late_on_the_screen_or_in_the_recording(k
             await asyncio.sleep(0.3 + number / 10)
             await console.press(*keys[number % 4 :][:1])
         await console.wait_for_answers(11)
-        shown = labels(console.app.timeline.latest_ladder)
+        shown = labels(console.app.timeline.latest_ladder.rows)
     assert not UNTRUE.search(str(shown))
     assert sum(label.startswith("reply") for label in shown) == 12
     replayed = Ladder()
     replayed.apply_all(read_trace(path))
-    assert labels(replayed) == shown
+    assert labels(replayed.rows) == shown
 
 
 @pytest.mark.slow
