@@ -18,6 +18,7 @@ from tests.site.browser.pages import (
     visit,
 )
 from tests.web.client import until
+from tests.web.phone import on_phone
 
 pytestmark = IN_BROWSER
 
@@ -62,6 +63,19 @@ async def test_the_guide_leads_to_the_course_and_then_stays_away(site, tmp_path)
         await opened(page, "#live")
         await see_hint(page, "Press p")
         assert await page.evaluate("document.querySelector('#guide').hidden")
+
+
+async def test_a_phone_slows_the_cluster_and_stops_it(site, tmp_path):
+    async with on_phone(tmp_path, f"{site}#live") as phone:
+        await phone.see("reply #2")
+        await phone.tap('#buttons .actions [value="-"]')
+        await phone.see("SLOW MOTION")
+        await phone.tap('#buttons .actions [value="p"]')
+        await phone.see("▷")
+        await phone.tap('#buttons .actions [value="space"]')
+        await phone.see("STOPPED")
+        await phone.tap('#buttons .actions [value="+"]')
+        await phone.see(r"(?=[^]*L\d is primary)^(?![^]*STOPPED)")
 
 
 async def test_a_laptop_shows_the_panes_of_the_nodes(site, tmp_path):
