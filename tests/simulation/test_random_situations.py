@@ -12,7 +12,6 @@ MEASURED_SOONER = (
 )
 
 EXPLAINED = {
-    68: ("longest_wait", MEASURED_SOONER),
     230: ("longest_wait", MEASURED_SOONER),
 }
 """The situations that are clearly worse, each with the figure and the reason."""

@@ -152,6 +152,5 @@ def test_a_run_ends_when_the_reader_of_its_recording_does(options: tuple[str, ..
 def test_its_commands_are_independent(tmp_path: Path) -> None:
     recording = tmp_path / "run.jsonl"
     assert call("run", "--commands", "1", "--record", str(recording)).returncode == 0
-    # The command that opens an ordered session has an `oldest`.
     flags = re.findall(r'"open session", "oldest": (\d+)', recording.read_text())
     assert set(map(int, flags)) == {PORTABLE_HASH}
