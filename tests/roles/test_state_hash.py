@@ -17,6 +17,7 @@ from paxos_engine.roles.values import (
     ProposalNumber,
     opening_command,
 )
+from paxos_engine.storage.result_hash import ResultHash
 from tests.released.new_characters import NEW, ORDINARY, Shop
 
 OLD_OPENING = opening_command("C1", 0)
@@ -84,6 +85,13 @@ def test_only_revision_8_flags_its_sessions(revision, flag):
     client = ProtocolConfig(revision=revision).classes.client
     assert client.session_flags(in_order=False) == flag
     assert client.session_flags(in_order=True) == flag | ORDERED_SESSION
+
+
+def test_a_successor_inherits_no_unknown_hash():
+    known, unknown, portable = b"\1" * 8, b"\xff" * 8, b"\2" * 9
+    assert ResultHash(5, unknown).for_any_leader() == ResultHash()
+    assert ResultHash(5, portable, 0, unknown).for_any_leader() == ResultHash(5, portable)
+    assert ResultHash(5, portable, 0, known).for_any_leader().old_hash == known
 
 
 def test_each_flag_is_read_alone():
