@@ -27,8 +27,9 @@ from paxos_tui.site.runner import LoopRunner
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import LabTimeline, as_lab
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
+from paxos_tui.timeline.previewing import PreviewingTimeline
 from paxos_tui.timeline.scenario import ScenarioTimeline
-from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
+from paxos_tui.timeline.timeline import Timeline
 from paxos_tui.web.console import VisitorApp
 from paxos_tui.web.handlers import RemoteProgress, VisitorBranches, VisitorHandlers, download_name
 from paxos_tui.web.protocol import Download, Start, View
@@ -228,4 +229,4 @@ def file_timeline(paths: Sequence[Path]) -> Timeline:
         raise ValueError(f"{path.name} and {others[0].name} are separate runs: choose one")
     if path in scenarios:
         return ScenarioTimeline(NarratedScenario(perform(scenarios[path])))
-    return RecordedTimeline(TraceFile(path), f"paxos-tui replay {visible(path.name, 40)}")
+    return PreviewingTimeline(TraceFile(path), f"paxos-tui replay {visible(path.name, 40)}")
