@@ -1,17 +1,20 @@
 """Renders the rows and folds of the ladder pane as screen lines."""
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import NamedTuple
+from dataclasses import replace
+from typing import Final, NamedTuple
 
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.folds import draw_fold
-from paxos_tui.picture.parts import CHANGED, Glyphs, Part, clipped
+from paxos_tui.picture.parts import CHANGED, Glyphs, Part
 from paxos_tui.picture.rows import draw, draw_message, quieter
 from paxos_tui.picture.trouble import NO_TROUBLE
 from paxos_tui.text import counted
+
+PREVIEW_MARK: Final = Part(" ?", "dim")
 
 
 class LadderLine(NamedTuple):
@@ -72,15 +75,17 @@ class RowRenderer:
                 yield LadderLine(row.seq, (Part(" " * self.columns.label_x), Part(more, "dim")))
 
     def _draw(self, row: RowOrFold, at: int) -> list[Part]:
+        columns = self.columns
+        if self.is_preview:
+            columns = replace(columns, width=columns.width - len(PREVIEW_MARK.text))
         if isinstance(row, Fold):
-            first, *parts = draw_fold(row, self.columns, self._glyphs, self.trouble)
+            first, *parts = draw_fold(row, columns, self._glyphs, self.trouble)
         else:
             first, *parts = draw(
-                row, self.columns, self._acceptors, at, self._glyphs, self.trouble, self.slow_now
+                row, columns, self._acceptors, at, self._glyphs, self.trouble, self.slow_now
             )
         if self.is_preview:
-            first, *parts = clipped([first, *parts], self.columns.width - 3)
-            parts.append(Part(" ?", "dim"))
+            parts.append(PREVIEW_MARK)
         if any(fold.covers(row.seq) for fold in self.opened):
             first = Part(self._glyphs.alive + first.text[1:], first.paint)
         return [first, *parts]
