@@ -158,6 +158,16 @@ async def test_escape_cancels_a_jump_and_keeps_the_selected_row(path, monkeypatc
         assert console.cursor_row() == before[1]
 
 
+async def test_a_preview_does_not_pass_off_what_it_has_not_read_as_none(path) -> None:
+    async with open_held(path) as console:
+        await console.press("end")
+        numbers = next(line for line in console.screen().splitlines() if line.startswith(" number"))
+        assert numbers.split()[1:3] == ["?", "1.L2"]
+        assert "Waiting commands, and all that has a ?, are not read yet." in console.status()
+        assert "gap filling  not read yet" in console.screen()
+        assert "older keys are not read yet" in console.rows("state")[-1]
+
+
 async def release(console) -> None:
     console.app.timeline.release()
     await console.until(lambda: "SAFE" in console.top())
