@@ -49,8 +49,7 @@ _MOVES: Final = {
 }
 MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
     Mode.CLUSTER: {
-        "s": "Submit a value",
-        "w": "Start or stop a steady load",
+        "s": "Submit a value; w starts or stops a steady load",
         "1": "Fail an acceptor; again: recover it",
         "p": "Fail the primary; again: recover it",
         "r": "Recover every node",
@@ -58,7 +57,7 @@ MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
         "-": "Slow motion: see the messages travel; space stops, + is faster",
         "G": "Make a gap, and step through its filling",
         "up down": "Step through the message log; end returns to the present",
-        **{key: _LOOKING[key] for key in ("@", "enter", "tab", ":", CHART.key_label)},
+        **_LOOKING,
         "U": "Learn Paxos in short lessons",
         "x": "Cut the primary off; again: heal the partition",
     },
