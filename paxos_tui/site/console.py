@@ -20,7 +20,7 @@ from paxos_tui.console.screens.work import Job
 from paxos_tui.course.progress import Status
 from paxos_tui.site.addresses import address_of, linked_lab
 from paxos_tui.site.driver import PageDriver
-from paxos_tui.site.guide import Guide, GuideLine
+from paxos_tui.site.guide import STOPPED, Guide, GuideLine
 from paxos_tui.site.log_text import log_text
 from paxos_tui.site.messages import Opening, Send
 from paxos_tui.site.runner import LoopRunner
@@ -165,6 +165,8 @@ class SiteApp(VisitorApp):
             return
         has_load = self._is_load_due or self.submit.has_workload
         line = self._guide.line(self.viewer.home.latest, has_load=has_load)
+        if self.viewer.home.is_stopped and not line.is_last:
+            line = GuideLine(line.step, STOPPED)
         if line != self._guide_line:
             self._guide_line = line
             self._send("guide", line)

@@ -31,6 +31,7 @@ TOO_FEW: Final = (
 TOO_FEW_DISKS: Final = (
     "Too many computers have lost their disks. Load the page again to start anew."
 )
+STOPPED: Final = "You have stopped the cluster. Press space to let it go on."
 NO_LOAD: Final = "No new values are being sent. Press w to send more."
 
 

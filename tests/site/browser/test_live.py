@@ -74,6 +74,7 @@ async def test_a_phone_slows_the_cluster_and_stops_it(site, tmp_path):
         await phone.see("▷")
         await phone.tap('#buttons .actions [value="space"]')
         await phone.see("STOPPED")
+        await see_hint(phone, "You have stopped the cluster", "#guide")
         await phone.tap('#buttons .actions [value="+"]')
         await phone.see(r"(?=[^]*L\d is primary)^(?![^]*STOPPED)")
 
