@@ -63,7 +63,7 @@ LEFT_OUT: Final = re.compile(
     r"__pycache__|\.(pyi|h|c|pyx|md)$|^bin/|\.dist-info/(?!METADATA)|^textual/(demo|tree-sitter)/"
     # Rich imports Pygments, but the site highlights nothing with it.
     r"|^pygments/((lexers|formatters|styles)/(?!__init__|_mapping)|cmdline|sphinxext|unistring)"
-    r"|^paxos_engine/distributed/|^paxos_tui/(commands|docs)/"
+    r"|^paxos_engine/distributed/|^paxos_tui/(commands/|docs/|cli\.|__main__\.)"
     r"|^paxos_tui/marking/(?!(__init__|level_search|mark|outline)\.)"
     r"|/static/|^(_pyrepl|xml|xmlrpc|wsgiref)/|^(mailbox|\w+[pm]lib)\.py|^encodings/(cp[5-9]|mac|iso)"
 )

@@ -137,5 +137,13 @@ def test_a_site_keeps_its_id_only_in_the_same_folder_with_the_same_course(tmp_pa
     assert site_id(index, read_course(tmp_path)) != first
 
 
+def test_nothing_that_the_site_ships_imports_the_commands():
+    for path in ROOT.glob("paxos_*/**/*.py"):
+        if not build.LEFT_OUT.search(path.relative_to(ROOT).as_posix()):
+            assert not re.search(rb"paxos_tui(\.| import )(commands|cli)\b", path.read_bytes()), (
+                path
+            )
+
+
 def test_the_wheels_have_the_versions_that_are_tested():
     assert set(WHEELS) <= set((ROOT / "constraints.txt").read_text().split())
