@@ -87,9 +87,10 @@ async def test_the_text_of_a_lab_has_its_moves(page):
     assert text.endswith("Branch A (right rules).Move 1: Make A1 fail.Move 2: Bring A1 back.")
 
 
-async def test_a_file_does_not_keep_the_address_of_an_earlier_branch(page, tmp_path):
-    (saved,) = Lab().save(tmp_path / "saved")
+async def test_a_file_does_not_keep_the_address_of_an_earlier_branch(page, downloads):
     await open_lab(page)
+    await press(page, "S")
+    (saved,) = await until(lambda: list(downloads.glob("lab-A-*.toml")))
     await make_moves(page, 2)
     await choose(page, saved)
     await holds(page, QUESTION)
@@ -153,8 +154,9 @@ async def test_the_arrow_keys_only_browse_the_earlier_versions(page, tmp_path):
     for text in ("# older", "# old", "# present"):
         await open_code(page, tmp_path, text)
     await page.evaluate("document.querySelector('#versions').focus()")
-    await press(page, "down down")
-    assert await page.evaluate(CODE) == "# present"
+    for _ in range(2):
+        await press(page, "down")
+        assert await page.evaluate(CODE) == "# present"
     await press(page, "Tab enter")
     assert await page.evaluate(CODE) == "# older"
     assert not await page.evaluate("document.querySelector('#restore').checkVisibility()")
