@@ -188,9 +188,6 @@ async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private)
             await read_the_introduction(tab, "majority")
             await tab.press(".")
             await tab.expect("move 1")
-            if not is_private:
-                await lose_webgl(tab)
-            await tab.expect_page("move 1", ".xterm-rows")
             tab.output = ""
             await tab.evaluate("sockets[0].close()")
             await tab.expect("move 1")
@@ -204,6 +201,9 @@ async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private)
             await tab.expect("move 1")
             await tab.screenshot(tmp_path / "zoomed.png")
             assert sizes_sent(tab)[-1] == zoomed[-1]
+            if not is_private:
+                await lose_webgl(tab)
+            await tab.expect_page("move 1", ".xterm-rows")
 
             await tab.press("q")
             await tab.expect("1 unsaved move")
