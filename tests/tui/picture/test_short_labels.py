@@ -17,7 +17,7 @@ from paxos_tui.picture.columns import MAX_LABEL_WIDTH, Columns
 from paxos_tui.picture.parts import Part, text_of
 from paxos_tui.picture.phrases import clipped_phrase
 from paxos_tui.picture.rows import MARGIN, draw
-from tests.why.test_openings import SEEDS, seeded_trace
+from tests.why.random_runs import run
 
 POSITIONS = {name: 8 + x for x, name in enumerate(["C1", "L1", "L2", "A1", "A2", "A3"])}
 LABEL_X = 20
@@ -44,9 +44,9 @@ def label_of(row, width):
 def rows_of_every_kind():
     """Return a row for each wording that the seeded runs have."""
     found = {}
-    for seed in SEEDS:
+    for seed in range(9):
         ladder = Ladder()
-        ladder.apply_all(seeded_trace(seed))
+        ladder.apply_all(run(seed, new_disks=seed % 2 == 1))
         for row in ladder.rows:
             words = (part.text for part in row_label(row, 5) if part.tone in ("what", "wrong"))
             wording = re.sub(r"[LA]?\d+,? ?", "", " ".join(words))
