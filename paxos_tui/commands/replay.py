@@ -16,6 +16,8 @@ from paxos_tui.commands.shared.options import console_options, rule_option
 from paxos_tui.commands.shared.user_code import load_rule
 from paxos_tui.picture.selection import Span, parse_span
 lazy from paxos_engine.runner import THREADS
+lazy from paxos_tui.commands.reports.chart import show_chart
+lazy from paxos_tui.commands.reports.ladder import show
 lazy from paxos_tui.commands.shared.traces import merged_file
 lazy from paxos_tui.text import visible
 lazy from paxos_tui.timeline.cause_search import CauseSearch
@@ -94,13 +96,9 @@ def replay(
     plain = bool(console["plain"])
     try:
         if chart:
-            from paxos_tui.commands.reports.chart import show_chart
-
             show_chart(files, as_json=as_json, width=width, plain=plain)
             return
         if ladder or mermaid:
-            from paxos_tui.commands.reports.ladder import show
-
             show(
                 files, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
             )
