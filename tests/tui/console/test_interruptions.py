@@ -24,7 +24,7 @@ def submitted_per_frame(rate: float, times: list[float]) -> list[int]:
     viewer = Mock()
     viewer.runner.clock.return_value = 0.0
     viewer.runner.process_cpu_clock.return_value = 0.0
-    viewer.home = Mock(lag=0.0, latest=ClusterView())
+    viewer.home = Mock(lag=0.0, latest=ClusterView(), pace=None, is_slow=False)
     viewer.home.is_seeking = False
     handler = SubmitHandler(Ui(viewer, Mock(), Mock()), cluster, Mock())
     handler._set_rate(str(rate))

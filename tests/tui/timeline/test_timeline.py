@@ -335,11 +335,11 @@ async def test_an_empty_console_says_what_to_press_until_a_value_is_submitted() 
         for offer in (
             "C is a client",
             "s to submit a value, 1 to fail A1, and a for",
-            "Press U for",
+            "- for slow motion, U for",
         ):
             await console.wait_for_text(offer)
         await console.submit("set x 1")
-        await console.until(lambda: "Press U" not in console.screen())
+        await console.until(lambda: "U for the course" not in console.screen())
 
 
 @pytest.mark.slow
