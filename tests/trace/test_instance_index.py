@@ -1,5 +1,8 @@
 """Instances evicted from the view are read back from the recording."""
 
+import inspect
+import runpy
+import sys
 from pathlib import Path
 
 import pytest
@@ -66,6 +69,16 @@ def test_without_a_recording_the_view_says_that_older_rows_are_gone(tmp_path: Pa
     assert bare.is_kept(view.highest_instance)
     assert not bare.is_kept(2)
     assert "an uncompressed --record keeps them" in bare.scope
+
+
+@pytest.mark.usefixtures("short_memory")
+def test_on_the_site_that_note_advises_no_option(tmp_path: Path, monkeypatch) -> None:
+    _, view = played(tmp_path / "trace", 200)
+    with monkeypatch.context() as patch:
+        patch.setattr(sys, "platform", "emscripten")
+        on_site = runpy.run_path(inspect.getfile(ClusterView))["ClusterView"]()
+    on_site.matrix = view.matrix
+    assert on_site.scope.endswith(" are dropped")
 
 
 def test_a_view_that_holds_everything_says_nothing_of_its_scope() -> None:
