@@ -339,6 +339,11 @@ class Timeline:
         """The time after which the activity strip shows nothing, if it holds anything back."""
         return None
 
+    def age_of(self, instance: int) -> int:
+        """Return how many lines before the cursor `instance` is first named; 0 if it never is."""
+        line = self.place.line
+        return line - (self.cursor.index.first_line_of.get(instance) or line)
+
     def describe_missing(self) -> str:
         """Return a sentence on the events that are missing at the cursor; "" if there are none."""
         if self.follows:

@@ -58,6 +58,7 @@ class SeekHandler(Handler):
         self._seeking: int | None = None  # the instance that the cursor is on its way to
         self._event_row_pending = False  # select the event's row when the cursor reaches it
         self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
+        self._sought_age = 0  # of that instance there; a preview may take it for younger
         self._reach_shown = False  # the user was told that the start of the run is gone
         self._rest_until = 0.0  # no seeking before this time
         self._waiting_key: Callable[[], None] | None = None  # acts when the cursor arrives
@@ -201,6 +202,7 @@ class SeekHandler(Handler):
         self.timeline.log.go_to_row_of_instance(instance)
         self.timeline.finish_seek()  # quick, because the row is near
         self._sought = self.timeline.entry, instance
+        self._sought_age = self.timeline.age_of(instance)
         for table in self.main.query(InstanceTable):
             if table.is_on_screen and table.size:
                 table.show(self.timeline.view).select(instance)
@@ -438,7 +440,17 @@ class SeekHandler(Handler):
                     table.set_run(self.timeline)
                 table.show(self.timeline.view)
                 restore()
+        self._correct_sought_instance()
         self.main.redraw()
+
+    def _correct_sought_instance(self) -> None:
+        """Go to the instance again, if the preview has taken a later proposal for its first."""
+        instance = self.sought_instance
+        if instance and self.timeline.age_of(instance) > self._sought_age:
+            self.timeline.log.remember_place()
+            self.timeline.go_to_instance(instance)
+            self._seeking = instance
+            self.dialogs.show_status(f"Instance {instance:,} began before the preview.")
 
     def _finish_seek(self) -> None:
         instance = self._seeking

@@ -5,12 +5,13 @@ import os
 
 import pytest
 
-from paxos_engine import Entry, TraceFile, instance_of
+from paxos_engine import ClusterConfig, Entry, TraceFile, instance_of
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_tui.console.screens.help import ViolationScreen
 from paxos_tui.timeline.previewing import PreviewingTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline
-from tests.tui.driving import open_run
+from tests.runtime.driving import new_cluster
+from tests.tui.driving import FAST_FAILOVER, open_run
 from tests.tui.timeline.previews import (
     eventful_run,
     open_held,
@@ -212,6 +213,54 @@ async def test_what_needs_the_past_waits_and_gives_the_usual_result(key, path) -
         await console.until(lambda: not console.view.is_preview)
         await console.settle()
         assert result(console) == usual
+
+
+@pytest.fixture
+def proposed_twice(monkeypatch, tmp_path):
+    """Return a recording in which instance 5 is proposed again, long after the first time."""
+    shrink_previews(monkeypatch)
+    cluster = new_cluster(ClusterConfig(**FAST_FAILOVER, seed=1))
+    reader = cluster.trace.reader()
+    with cluster:
+        cluster.submit("first").result()
+        for name in ("A1", "A2", "A3"):
+            cluster.fail(name)
+        answers = [cluster.submit(f"value {number}") for number in range(5)]
+        current_runner().sleep(8)
+        cluster.fail("L2")
+        cluster.recover("A1")
+        answers[-1].result()
+    return save(tmp_path / "run.jsonl", reader.drain())
+
+
+@pytest.mark.parametrize("keys", [[], ["e"]])
+@pytest.mark.quick_one_in(2)
+async def test_a_jump_to_an_instance_ends_at_its_first_proposal(keys, proposed_twice) -> None:
+    def result(console):
+        timeline = console.app.timeline
+        return timeline.seq, timeline.log.selected_seq, console.app.main.why.text
+
+    async with open_run(TraceFile(proposed_twice)) as console:
+        await console.press("#", "5", "enter", *keys)
+        await console.settle()
+        usual = result(console)
+    async with open_held(proposed_twice) as console:
+        await console.press("#", "5", "enter", *keys)
+        assert console.view.is_preview
+        assert console.app.timeline.seq > usual[0]
+        await release(console)
+        assert result(console) == usual
+        assert keys or "Instance 5 began before the preview" in console.last_message()
+
+
+@pytest.mark.slow
+async def test_a_user_who_has_moved_on_from_a_later_proposal_stays(proposed_twice) -> None:
+    async with open_held(proposed_twice) as console:
+        await console.press("#", "5", "enter", "down")
+        assert console.view.is_preview
+        seq = console.app.timeline.seq
+        await release(console)
+        assert console.app.timeline.seq == seq
 
 
 @pytest.mark.slow
