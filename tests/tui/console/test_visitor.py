@@ -114,7 +114,7 @@ async def test_a_download_counts_as_saved():
         await console.press(*"1" * 10)
         assert console.app.viewer.loss_warning()
         await console.press("S")
-        await console.wait_for_status("Downloading")
+        await console.wait_for_text("Downloading lab-A")
         assert not console.app.viewer.loss_warning()
 
 
