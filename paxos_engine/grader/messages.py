@@ -127,7 +127,6 @@ def vote_in(answer: Message) -> Vote | None:
 
 
 @lru_cache(CACHED_MESSAGES)
-@lru_cache(CACHED_MESSAGES)
 def answer_input(acceptor: str, answer: Message) -> Input:
     """Return the input of a proposer that gets an answer. A vote does not tell its value."""
     value = "" if answer.kind == "accepted" else answer.value

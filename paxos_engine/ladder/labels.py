@@ -125,23 +125,19 @@ def _optional(part: LabelPart) -> LabelPart:
     return part._replace(short="") if part.tone == "why" else part
 
 
-def message_label(
-    letter: RowMessage, at: int = NOW, now: float | None = None, *, single: bool = False
-) -> list[LabelPart]:
+def message_label(letter: RowMessage, at: int = NOW, *, single: bool = False) -> list[LabelPart]:
     """Return the label of a single message, with its fate as of entry `at`.
 
     Args:
         letter: the message.
         at: the sequence number of the entry.
-        now: the time of that entry, in seconds; None for the end of the run.
         single: whether it belongs to the textbook case, which has no clock.
     """
     fate = letter.fate_at(at)
     latency = letter.ended - letter.t
     parts = [LabelPart(f"{letter.sender} to {letter.to}", "what")]
     if not fate:
-        waited = "" if now is None else f" for {_seconds(now - letter.t)}"
-        parts.append(LabelPart(f"in flight{waited}", "count"))
+        parts.append(LabelPart("in flight", "count"))
     elif fate == "delivered":
         after = "" if single else f" after {_seconds(latency)}"
         parts.append(LabelPart(f"arrived{after}", "count"))

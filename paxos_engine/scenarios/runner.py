@@ -6,7 +6,7 @@ trace, byte for byte.
 
 import os
 import shlex
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, fields, replace
 from itertools import chain
 from pathlib import Path
@@ -46,7 +46,6 @@ from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.nodes import SimulatedNodes
 from paxos_engine.simulation.trial import describe_defects
-from paxos_engine.simulation.world import Sink
 from paxos_engine.why.violation import find_causes
 
 SETTLE_SECONDS: Final = 10.0
@@ -60,18 +59,13 @@ MAX_ENTRIES: Final = 100_000
 
 
 def perform(
-    scenario: Scenario,
-    wrong: bool = False,
-    sinks: Iterable[Sink] = (),
-    *,
-    progress: Progress | None = None,
+    scenario: Scenario, wrong: bool = False, *, progress: Progress | None = None
 ) -> Performance:
     """Play a scenario in the simulator.
 
     Args:
         scenario: the scenario.
         wrong: whether to use the scenario's wrong rule.
-        sinks: callbacks for each trace entry as it happens, starting with the header.
         progress: called with the work done and its total, while a recording that the scenario
             continues is replayed. It may raise to cancel.
 
@@ -81,7 +75,7 @@ def perform(
     """
     if wrong and not scenario.wrong_rule:
         raise ValueError(f"{scenario.id} has no wrong rule")
-    return _ScenarioRunner(scenario, wrong, tuple(sinks), progress=progress).play()
+    return _ScenarioRunner(scenario, wrong, progress=progress).play()
 
 
 class VariantRun(NamedTuple):
@@ -113,7 +107,7 @@ def perform_variant(scenario: Scenario, variant: RuleSet, command: str = "") -> 
         scenario, code=variant, plays_variant=True, right=Expectations(line=0), wrong=None
     )
     has_wrong_rule = bool(scenario.wrong_rule)
-    runner = _ScenarioRunner(unjudged, has_wrong_rule, (), explains=False, command=command)
+    runner = _ScenarioRunner(unjudged, has_wrong_rule, explains=False, command=command)
     return runner.play_variant()
 
 
@@ -124,7 +118,7 @@ def inspect_nodes(
     progress: Progress | None = None,
 ) -> None:
     """Play a scenario, and call `inspect` with each entry that its nodes add to the trace."""
-    runner = _ScenarioRunner(scenario, wrong, (), progress=progress)
+    runner = _ScenarioRunner(scenario, wrong, progress=progress)
     runner.inspect = inspect
     runner.play()
 
@@ -147,7 +141,7 @@ def scenario_origin(
         raise LabError(f"{scenario.id} has no wrong rule")
     if not 0 <= (after or 0) <= len(scenario.steps):
         raise LabError(f"{scenario.id} has no step {after}: the last is {len(scenario.steps)}")
-    return _ScenarioRunner(scenario, wrong, (), depth, progress=progress).cut(at, after)
+    return _ScenarioRunner(scenario, wrong, depth, progress=progress).cut(at, after)
 
 
 def source_origin(scenario: Scenario, depth: int = 0, progress: Progress | None = None) -> Origin:
@@ -239,7 +233,6 @@ class _ScenarioRunner:
         self,
         scenario: Scenario,
         wrong: bool,
-        sinks: tuple[Sink, ...],
         depth: int = 0,
         *,
         explains: bool = True,
@@ -271,7 +264,6 @@ class _ScenarioRunner:
         options = " --wrong" if wrong else ""
         options += f" --rule {shlex.quote(variant.name)}" if variant else ""
         command = command or f"paxos-tui play {name} --headless{options}"
-        all_sinks = (self._observe, *sinks)
         self._input_log = InputLog()
         self._stop_at: int | None = None  # the entry at which to cut
         self._origin: Origin | None = None
@@ -285,16 +277,14 @@ class _ScenarioRunner:
             plan = plan_of(scenario.start, self._rules.classes)
             write = self._input_log.write
             self._world = ScriptedWorld(
-                plan, all_sinks, command, write, has_wrong_rule=self._has_wrong_rule
+                plan, (self._observe,), command, write, has_wrong_rule=self._has_wrong_rule
             )
         else:
-            self._world = self._continue(self._origin, all_sinks, command, emitting)
+            self._world = self._continue(self._origin, command, emitting)
 
-    def _continue(
-        self, origin: Origin, sinks: tuple[Sink, ...], command: str, progress: Progress
-    ) -> LabWorld:
+    def _continue(self, origin: Origin, command: str, progress: Progress) -> LabWorld:
         """Emit the events of the run that the scenario continues; return a world at its end."""
-        world = LabWorld(origin.cut, sinks, self._scenario.code)
+        world = LabWorld(origin.cut, (self._observe,), self._scenario.code)
         world.interrupt = lambda: self._is_over
         self._checker = world.checker
         code = self._scenario.code
@@ -304,8 +294,7 @@ class _ScenarioRunner:
         rules = code if code and self._scenario.variant_lines else world.rules
         header = origin.header(command, has_wrong_rule=self._has_wrong_rule, rules=rules)
         for entry in chain([header], reporting(origin.history(1), origin.cut.seq, progress)):
-            for sink in sinks:
-                sink(entry)
+            self._observe(entry)
         self._max_entries = len(self._entries) + 10 * MAX_ENTRIES  # one run-on can be long
         if world.rules.is_variant:
             self._rules = world.rules

@@ -151,11 +151,6 @@ class Evidence:
         return Journeys(self._entries)
 
     @property
-    def has_wrong_rule(self) -> bool:
-        """Whether the caller knows that the run departs from the right rules."""
-        return self.rules.is_wrong
-
-    @property
     def wording(self) -> Wording:
         """What explanations of this run have to allow for."""
         is_unsure = bool(self.rules.name) or self._shows_a_wrong_rule

@@ -42,11 +42,6 @@ class Narration:
         """Return the number of lines up to and including entry `seq`."""
         return bisect_right(self._seqs, seq)
 
-    def following(self, seq: int) -> NarrationLine | None:
-        """Return the first line after entry `seq`, if any."""
-        at = self.at(seq)
-        return self.lines[at] if at < len(self.lines) else None
-
     def before(self, seq: int) -> NarrationLine | None:
         """Return the last line before entry `seq`, if any."""
         at = bisect_left(self._seqs, seq)

@@ -288,7 +288,7 @@ class Stage:
 
     def history(self, leader: str) -> list[str]:
         """Return a leader's history as text."""
-        return [str(row.value) for row in self.leader(leader).log.rows]
+        return [str(row.value) for row in self.leader(leader).log.tail.rows]
 
     # --- inside --------------------------------------------------------------------------
 

@@ -221,7 +221,7 @@ def test_installing_a_snapshot_drops_the_entries_it_covers() -> None:
     list(log.apply_ready())
     assert log.tail.skipped == {(1, 0), (3, 0)}
     assert fresh.install(log.take_snapshot())
-    assert (fresh.compacted, fresh.rows, fresh.applied_up_to) == (4, [], 4)
+    assert (fresh.compacted, fresh.tail.rows, fresh.applied_up_to) == (4, [], 4)
 
 
 def test_phase_1_measures_the_instance_limit_from_the_compaction_point() -> None:

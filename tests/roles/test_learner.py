@@ -128,7 +128,7 @@ def test_a_log_knows_exactly_its_chosen_instances_and_every_hole() -> None:
 def test_a_second_compaction_keeps_each_entry_and_what_was_skipped_in_its_instance() -> None:
     log = compacted_leader().log  # no command has a session, so all are skipped
     log.compact(3)
-    assert [row.value for row in log.rows] == [value(i) for i in (4, 5, 6)]
+    assert [row.value for row in log.tail.rows] == [value(i) for i in (4, 5, 6)]
     assert log.tail.skipped == {(4, 0), (5, 0), (6, 0)}
 
 

@@ -52,7 +52,7 @@ def test_a_value_that_is_known_as_chosen_is_never_replaced() -> None:
     assert not log.learn(2, ProposalNumber(9, 2), command(2))
     log.learn(1, N, NOOP)
     assert not log.learn(1, N, command(3))
-    assert [row.value for row in log.rows] == [NOOP, command(1)]
+    assert [row.value for row in log.tail.rows] == [NOOP, command(1)]
 
 
 def test_command_chosen_twice_is_applied_once_and_keeps_its_first_reply() -> None:

@@ -277,7 +277,7 @@ def test_nack_carries_the_promised_number_and_the_leader_retries_above_it() -> N
     assert "nack 1.L1 1: promised 7.L9" in [e.message.describe() for e in stage.waiting("nack")]
     stage.run(6.0)
     assert stage.history("L1") == ["C1#1 'x'"]
-    assert stage.leader("L1").log.rows[0].number.round > 7
+    assert stage.leader("L1").log.tail.rows[0].number.round > 7
 
 
 def test_a_lost_accept_is_sent_again_without_waiting_for_gap_filling() -> None:

@@ -274,10 +274,3 @@ class MessageLog:
         lines[index] = own
         self._by_id[line.message] = own
         return own
-
-    def clear(self) -> None:
-        """Remove all lines."""
-        self.lines.clear()
-        self._by_id.clear()
-        self._latest.clear()
-        self.version += 1

@@ -108,9 +108,8 @@ def test_playing_stops_where_a_rule_is_broken() -> None:
     assert not playing.playing
 
 
-def test_narration_of_one_entry_is_one_line_and_lines_are_found_both_ways() -> None:
+def test_narration_of_one_entry_is_one_line_and_lines_are_found_by_entry() -> None:
     narration = Narration(NARRATION)
     assert [line.text for line in narration.lines] == ["three and more", "seven"]
     assert [narration.at(seq) for seq in (0, 2, 3, 6, 7, 99)] == [0, 0, 1, 1, 2, 2]
-    assert [line and line.seq for line in map(narration.following, (0, 3, 6, 7))] == [3, 7, 7, None]
     assert [line and line.seq for line in map(narration.before, (3, 4, 7, 9))] == [None, 3, 3, 7]
