@@ -11,7 +11,7 @@ from typing import Final
 
 from paxos_engine.roles.events import Entry, Event, FaultsChanged, Proposed, Skipped
 from paxos_engine.trace.recording.files import DamagedFile, lines_near
-from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.trace.recording.json_codec import event_marker, to_line
 from paxos_engine.trace.recording.reader import EntryReader
 from paxos_engine.trace.recording.tracefile import Place, TraceFile, readable_entries
 from paxos_engine.trace.view.resync import NOT_READ
@@ -34,7 +34,7 @@ class Bisector:
     def __init__(self, file: TraceFile, key: Key, kind: type[Event] | None = None) -> None:
         self._file = file.content
         self._key = key
-        self._marker = f'"event": "{kind.name}"'.encode() if kind else b""
+        self._marker = event_marker(kind) if kind else b""
 
     def offset_before(self, limit: float) -> int:
         """Return a late byte offset whose next entry has a key below `limit`; 0 if none has."""

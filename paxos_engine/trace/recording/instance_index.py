@@ -20,7 +20,7 @@ from paxos_engine.roles.events import (
     Synced,
 )
 from paxos_engine.trace.decisions import PROCESS_CRASH
-from paxos_engine.trace.recording.json_codec import TraceFormatError, from_line
+from paxos_engine.trace.recording.json_codec import TraceFormatError, event_marker, from_line
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.store.packed import Shared
 from paxos_engine.trace.view.matrix import NO_INSTANCE, Matrix
@@ -40,8 +40,7 @@ READ_AHEAD_BYTES: Final = 64 << 10
 MAX_CACHED_BLOCKS: Final = 16
 
 _EVENT_MARKERS: Final = tuple(
-    f'"event": "{event.name}"'.encode()
-    for event in (AcceptedValue, Proposed, Learned, Synced, Applied, Crashed)
+    event_marker(kind) for kind in (AcceptedValue, Proposed, Learned, Synced, Applied, Crashed)
 )
 
 

@@ -18,7 +18,7 @@ from typing import Any, Final, NamedTuple
 from paxos_engine.caller import user_path
 from paxos_engine.roles.events import Entry, FaultsChanged, Header
 from paxos_engine.trace.recording.files import DamagedFile, FileChunk, file_chunks, file_lines
-from paxos_engine.trace.recording.json_codec import TraceFormatError, from_line
+from paxos_engine.trace.recording.json_codec import TraceFormatError, event_marker, from_line
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import EntryReader, Recording
 
@@ -28,7 +28,7 @@ GROWING_SECONDS: Final = 3.0
 MAX_PLAN_BYTES: Final = 1 << 20
 """The longest line of a fault plan that is recognised if two chunks share it."""
 
-_PLAN_MARKER: Final = f'"event": "{FaultsChanged.name}"'.encode()
+_PLAN_MARKER: Final = event_marker(FaultsChanged)
 
 
 class Place(NamedTuple):
