@@ -19,6 +19,9 @@ from paxos_engine.trace.view.resync import NOT_READ
 PRECISION_BYTES: Final = 32 << 10
 """A bisection ends this close to its goal."""
 
+GROWTH: Final = 4
+"""Until a probe has passed the goal, each one is so many times as far into the file as the last."""
+
 type Key = Callable[[Entry], float]
 
 
@@ -41,7 +44,8 @@ class Bisector:
         low = 0
         high = self._file.size
         while high - low > PRECISION_BYTES:
-            middle = (low + high) // 2
+            # Begin near the start, so that an early goal costs the same in a file of any length.
+            middle = min((low + high) // 2, max(PRECISION_BYTES, GROWTH * low))
             entry = next(self.entries(middle, high), None)
             if entry is not None and self._key(entry) < limit:
                 low = middle
