@@ -122,6 +122,20 @@ def test_in_a_latin1_locale_the_advice_leads_to_the_right_key(directory: Path, t
     assert json.loads(run("submit", directory, "--json", "keys", "J").stdout) == ["Jürgen"]
 
 
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="needs the C locale of Linux")
+def test_without_utf8_mode_the_advice_leads_to_the_right_key(directory: Path) -> None:
+    def submit(utf8_mode: str):
+        command = [*PROGRAM, "submit", directory, "set", "Özlem".encode(), "new"]
+        environment = {**os.environ, "LC_ALL": "C", "PYTHONUTF8": utf8_mode}
+        return subprocess.run(command, env=environment, capture_output=True, check=False)
+
+    refused = submit("0")
+    assert (refused.returncode, b"PYTHONUTF8=1" in refused.stderr) == (2, True)
+    assert submit("1").returncode == 0
+    assert json.loads(run("submit", directory, "--json", "keys", "Ö").stdout) == ["Özlem"]
+
+
 @pytest.mark.parametrize("arguments", ["-h", "--help", "DIR -h"])
 def test_help_is_shown_without_a_value(arguments: str) -> None:
     assert "Usage:" in run("submit", *arguments.split()).stdout
