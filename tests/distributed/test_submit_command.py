@@ -205,9 +205,10 @@ def test_quotes_in_a_line_hold_spaces_and_empty_text(directory: Path) -> None:
 def test_a_lock_can_be_released_and_taken_as_the_refusal_advises(directory: Path) -> None:
     run("submit", directory, "cas door (none) A")
     advice = mistake("submit", directory, "cas door A (none)").replace("KEY", "door")
-    release, take = re.findall(r"cas door \w+ \w+", advice)
+    (release,) = re.findall(r"del door \w+", advice)
+    take = "cas door (none) OLD"
     steps = [(release, "A"), (take, "B"), (release, "A"), (take, "C")]
-    results = [run("submit", directory, step.replace("OWNER", owner)) for step, owner in steps]
+    results = [run("submit", directory, step.replace("OLD", owner)) for step, owner in steps]
     assert [result.exit_code for result in results] == [0, 0, 3, 3]
 
 
