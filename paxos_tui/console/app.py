@@ -295,7 +295,8 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         if isinstance(event, events.InputEvent | events.Paste) and not self.screen_stack:
             return  # the console is closing
         if isinstance(event, events.Key | events.MouseDown):
-            self._garbage.note_input(live=self.timeline.is_live)
+            # Reading a recording fills the heap as a live cluster's load does.
+            self._garbage.note_input(live=self.timeline.is_live or not self.timeline.is_indexed)
         if isinstance(event, events.MouseDown):
             self._alt_keys.forget_key()
             self.time.forget_waiting_key()

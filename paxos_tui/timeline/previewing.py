@@ -17,8 +17,11 @@ from paxos_tui.timeline.cause_search import CauseSearch
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor
 from paxos_tui.timeline.index import RecordedIndex
 from paxos_tui.timeline.rereading import Steps
-from paxos_tui.timeline.timeline import CHUNK, RecordedTimeline
+from paxos_tui.timeline.timeline import RecordedTimeline
 from paxos_tui.timeline.verdict import SafetyVerdict
+
+CHUNK: Final = 50
+"""Events that are read and checked between two checks for a key."""
 
 LEAD_IN: Final = 6_000
 """Events that a preview reads before its target."""

@@ -27,7 +27,6 @@ def shrink_previews(monkeypatch, lead_in: int = 600) -> None:
     monkeypatch.setattr(previewing, "LEAD_IN", lead_in)
     monkeypatch.setattr(previewing, "WARM_UP", lead_in // 4)
     monkeypatch.setattr(previewing, "MIN_SKIPPED", 100)
-    monkeypatch.setattr(previewing, "CHUNK", 50)
     monkeypatch.setattr(excerpt, "PRECISION_BYTES", 2_000)
     monkeypatch.setattr(files, "READ_BYTES", 16_000)
 

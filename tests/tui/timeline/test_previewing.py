@@ -7,6 +7,7 @@ import pytest
 
 from paxos_engine import ClusterConfig, Entry, TraceFile, instance_of
 from paxos_engine.trace.recording.json_codec import to_line
+from paxos_tui.console.garbage import GarbageCollector
 from paxos_tui.console.screens.help import ViolationScreen
 from paxos_tui.timeline.previewing import PreviewingTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline
@@ -167,6 +168,17 @@ async def test_a_preview_does_not_pass_off_what_it_has_not_read_as_none(path) ->
         assert "Waiting commands, and all that has a ?, are not read yet." in console.status()
         assert "gap filling  not read yet" in console.screen()
         assert "older keys are not read yet" in console.rows("state")[-1]
+
+
+async def test_collections_spare_the_keys_until_all_is_read(path, monkeypatch) -> None:
+    spared = []
+    monkeypatch.setattr(GarbageCollector, "note_input", lambda self, live: spared.append(live))
+    async with open_held(path) as console:
+        await console.press("end", "up")
+        assert set(spared) == {True}
+        await release(console)
+        await console.press("up")
+        assert not spared[-1]
 
 
 async def release(console) -> None:
