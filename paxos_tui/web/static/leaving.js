@@ -10,6 +10,7 @@ for (const button of dialog.querySelectorAll("button")) {
   button.onclick = () => dialog.close(button.value);
 }
 document.querySelector("#view")?.append(dialog);
+let lastClose = Promise.resolve();
 
 /**
  * Returns whether the visitor wants to leave. Enter says yes and Escape no, as after `q`.
@@ -18,10 +19,12 @@ document.querySelector("#view")?.append(dialog);
  */
 export async function confirmLeaving(warning) {
   if (!warning) return true;
+  if (!dialog.open) await lastClose; // it comes late, and must not answer this question too
   dialog.children[0].textContent = `${warning} Leave anyway?`;
   dialog.returnValue = "";
   dialog.showModal();
-  await new Promise((resolve) => dialog.addEventListener("close", resolve, { once: true }));
+  lastClose = new Promise((done) => dialog.addEventListener("close", () => done(), { once: true }));
+  await lastClose;
   return dialog.returnValue === "leave";
 }
 

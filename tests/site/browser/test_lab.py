@@ -55,6 +55,13 @@ QUESTION = "document.querySelector('dialog').open"
 
 HOLDS_BACK_CLOSING = "!dispatchEvent(new Event('beforeunload', {cancelable: true}))"
 
+STAY_AND_ASK_AT_ONCE = """new Promise((resolve) => {
+  document.querySelector("dialog").addEventListener("close", resolve, { once: true });
+  document.querySelector("dialog [value=stay]").click();
+  document.querySelector("nav a[href='#course']").click();
+}).then(() => true)"""
+"""The second question comes before the event that ends the first."""
+
 
 async def asks_and_stays(page, moves="1 unsaved move", keys="Escape"):
     advice = f"To save it, press {keys}, then S."
@@ -91,7 +98,9 @@ async def test_no_way_out_of_a_lab_discards_its_moves_without_a_question(site, t
         await press(page, "enter")
         await see_hint(page, "LICENSE is no recording", "#message")
         await see(page, r"move 1\b")
-        await click(page, "nav a[href='#course']")
+        await click(page, "nav a[href='#grade']")
+        await holds(page, QUESTION)
+        await page.evaluate(STAY_AND_ASK_AT_ONCE)
         await holds(page, QUESTION)
         await press(page, "enter")
         await opened(page, "#lesson=")
