@@ -161,16 +161,17 @@ class SeekHandler(Handler):
         if self.timeline.follows and self.timeline.is_live:
             self.slow_motion.change_speed(steps)
             return
+        self.timeline.player.change_speed(steps)
+        text = self._describe_playback()
+        self.dialogs.show_status(text, until=lambda: self._describe_playback() != text)
+        self._seek_and_paint(WORK_SECONDS)
+
+    def _describe_playback(self) -> str:
         player = self.timeline.player
-        player.change_speed(steps)
         speed = f"{player.speed:g}x speed"
         if self.timeline.follows:
-            self.dialogs.show_status(f"The past will play at {speed}.")
-        elif player.playing:
-            self.dialogs.show_status(f"Playing at {speed}.")
-        else:
-            self.dialogs.show_status(f"Paused. Space will play at {speed}.")
-        self._seek_and_paint(WORK_SECONDS)
+            return f"The past will play at {speed}."
+        return f"Playing at {speed}." if player.playing else f"Paused. Space will play at {speed}."
 
     def violation(self) -> None:
         """Go to the first violation and show its explanation."""

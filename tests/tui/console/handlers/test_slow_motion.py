@@ -226,6 +226,26 @@ async def test_in_the_past_the_keys_set_the_playback_which_rejoins_a_stopped_pre
         await console.wait_for_answers(2)
 
 
+@pytest.mark.parametrize(
+    ("keys", "message", "next_key"),
+    [
+        (["up"], "Paused.", "end"),
+        (["up"], "Paused.", "space"),
+        (["home", "space"], "Playing at", "space"),
+        (["home", "space"], "Playing at", "end"),
+    ],
+)
+async def test_what_a_speed_key_says_of_the_playback_goes_when_that_changes(
+    keys, message, next_key
+):
+    async with slow_console() as console:
+        await console.press(*keys, "minus")
+        assert message in console.status()
+        await console.press(next_key)
+        await console.next_frame()
+        assert message not in console.status()
+
+
 async def test_a_stopped_cluster_is_not_said_to_need_only_waiting():
     async with slow_console() as console:
         await console.press("p")
