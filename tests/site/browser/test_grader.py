@@ -35,6 +35,21 @@ from tests.web.phone import SIDEWAYS, UPRIGHT, on_phone
 
 pytestmark = IN_BROWSER
 
+FIRST_USES = """\
+import functools, inspect
+
+type Votes = dict[str, int]
+
+class Config:
+    @functools.cached_property
+    def step(self) -> Missing:
+        return 1
+
+def count(votes: Votes) -> int: ...
+
+CONFIG = Config()
+"""
+
 
 async def marked_line(page):
     editor = "ace.edit('editor').session"
@@ -106,6 +121,19 @@ async def test_code_that_misbehaves_is_stopped_at_its_line_even_without_storage(
             await see(page, rf"(?i)the code fails.*{message}")
             assert statement in await marked_line(page)
         assert "save nothing" in await page.evaluate("document.querySelector('#warning').innerText")
+
+
+async def test_what_the_sites_python_caches_at_its_first_use_is_no_shared_state(site, tmp_path):
+    edits = {
+        FIRST_LINE: f"{FIRST_USES}{FIRST_LINE}",
+        TIMEOUT_BODY: "self.round += CONFIG.step; inspect.signature(count), Votes.__value__",
+    }
+    async with visit(tmp_path, f"{site}#grade") as page:
+        await opened(page, "#grade")
+        await grade(page, variant(REPEATED_PROMISE | edits))
+        verdict = await see(page, "NOT SAFE|THE CODE FAILS|GRADER FAILED")
+        assert verdict[0] == "NOT SAFE"
+        assert "self.reports[len(" in await marked_line(page)
 
 
 async def test_a_long_verdict_begins_on_the_screen_at_every_size(root, tmp_path):
