@@ -22,6 +22,7 @@ from typing import Any, Final, TypeAliasType, TypeVar
 import cloudpickle
 
 from paxos_engine.caller import is_lazy_import, without_annotations
+from paxos_engine.roles.assembly.constants import forget_constants
 
 OWN_PACKAGES: Final = ("paxos_engine", "paxos_tui")
 """Every worker has these, although a checkout keeps them outside of site-packages."""
@@ -49,6 +50,7 @@ def _run_pickled(task: bytes) -> Any:
         raise ModuleNotFoundError(
             f"a worker cannot import {error.name}: install it there"
         ) from None
+    forget_constants()  # cloudpickle keeps a class that it knows, but replaces all that it holds
     return run()
 
 

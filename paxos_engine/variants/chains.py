@@ -19,6 +19,7 @@ from paxos_engine.lab.playthrough import VariantRaised
 from paxos_engine.lab.shrink import Finding, client_violation, shrink, violation_of
 from paxos_engine.lab.takeovers import play_random_branch
 from paxos_engine.roles.assembly.config import RIGHT, Rules
+from paxos_engine.roles.assembly.constants import constants_token
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.events import Violation
 from paxos_engine.roles.quorum import Quorums
@@ -176,9 +177,13 @@ def chain_searches(
     return [ChainSearch(kind, count, seed, quorums) for kind, count in counts.items() if count]
 
 
-@lru_cache(maxsize=8)
 def open_lab(variant: RuleSet, start: Setup) -> Lab:
     """Return the shared lab in which chains start; fork it. `LabError` if it gets no primary."""
+    return _cached_lab(variant, start, constants_token())
+
+
+@lru_cache(maxsize=8)
+def _cached_lab(variant: RuleSet, start: Setup, _token: object) -> Lab:
     return VariantLab(variant, start)
 
 

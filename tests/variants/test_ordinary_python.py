@@ -22,6 +22,7 @@ from paxos_engine.simulation.exhaustive.moves import Bounds
 from paxos_engine.simulation.exhaustive.rolestate import frozen
 from paxos_engine.simulation.exhaustive.search import Search
 from paxos_engine.simulation.exhaustive.steps import SearchRefused
+from paxos_engine.variants.chains import chain_searches
 from paxos_engine.variants.exhaustive import unexercised_code
 from tests.skips import needs_dev_extra
 
@@ -90,7 +91,9 @@ def acceptor_with(make):
 
 
 def holding(value):
-    return ProtocolConfig(rules=acceptor_with(lambda: value)).make("A1", 1)
+    role = ProtocolConfig(rules=acceptor_with(lambda: None)).make("A1", 1)
+    role.extra = value  # in the closure of its class, it would be a constant of all nodes
+    return role
 
 
 @pytest.mark.parametrize(("put", "get"), HOLDERS.values(), ids=HOLDERS)
@@ -122,6 +125,81 @@ def test_constants_and_references_to_the_role_keep_their_identity():
     assert copy.helper.owner is copy
     assert copy.helper.modes is copy.extra
     assert frozen(clone(copy)) == frozen(copy)
+
+
+CONSTANTS = """\
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from types import MappingProxyType
+from paxos_engine import RIGHT
+import near_modes
+lazy from lazy_modes import LAZY
+
+@dataclass(frozen=True)
+class Policy:
+    options: object
+
+class Plain: ...
+
+DURABLE, PATIENT = Policy({"sync": True}), Policy(timedelta(1))
+TABLE = {"plain": Plain(), "proxy": Policy(MappingProxyType({}))}
+EVERY_STATE = []
+
+class Same(RIGHT.acceptor):
+    USUAL = Policy([])
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.modes = self.constants()
+        self.heard = Policy([])
+        EVERY_STATE.append(self.heard)
+
+    def constants(self, default=Plain()):
+        return [DURABLE, PATIENT, *TABLE.values(), self.USUAL, default, near_modes.NEAR, LAZY]
+
+    def receive(self, envelope, now):
+        if self.modes[0] is not DURABLE:
+            raise ValueError("a constant was copied")
+        return super().receive(envelope, now)
+
+RULES = replace(RIGHT, acceptor=Same)
+"""
+
+
+@pytest.fixture
+def with_constants(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "path", sys.path.copy())
+    (tmp_path / "near_modes.py").write_text("NEAR = {'sync': True}\n")
+    (tmp_path / "lazy_modes.py").write_text("LAZY = {'sync': False}\n")
+    (path := tmp_path / "mine.py").write_text(CONSTANTS)
+    yield load_variant(path)
+    del sys.modules["near_modes"], sys.modules["lazy_modes"]
+
+
+def test_what_the_file_holds_stays_one_object_and_what_a_node_makes_is_copied(with_constants):
+    role = ProtocolConfig(rules=with_constants.classes).make("A1", 1)
+    copy = clone(role)
+    assert list(map(id, copy.modes)) == list(map(id, role.constants()))
+    copy.heard.options.append(1)
+    assert role.heard.options == []
+
+
+@pytest.mark.slow
+@needs_dev_extra("cloudpickle")
+def test_constants_stay_one_object_in_each_task_of_a_worker(with_constants):
+    from paxos_engine.simulation.user_modules import _pickle_task
+
+    del sys.modules[with_constants.classes.acceptor.__module__].TABLE["proxy"]  # no pickle has one
+    *_, search = chain_searches(with_constants.classes, 8)
+    task = _pickle_task(partial(search._play_batch, with_constants, range(1)))
+    worker = (
+        "import sys; from paxos_engine.simulation.user_modules import _run_pickled;"
+        " task = sys.stdin.buffer.read(); _run_pickled(task); _run_pickled(task)"
+    )
+    done = subprocess.run(
+        [sys.executable, "-c", worker], input=task, capture_output=True, check=False
+    )
+    assert done.returncode == 0, done.stderr
 
 
 def test_a_value_that_only_copies_itself_is_copied_but_not_searched():

@@ -30,6 +30,7 @@ from paxos_engine.roles.assembly.attributes import (
     attributes_of,
     is_user_class,
 )
+from paxos_engine.roles.assembly.constants import is_noted_constant, note_late_imports
 from paxos_engine.roles.history.log import Chosen
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
@@ -146,6 +147,7 @@ class _Copier:
 
     def _copy_any(self, value: Any) -> Any:
         """Copy with `deepcopy`, but share constants, and copy plain objects as everywhere else."""
+        note_late_imports()
         waiting = [value]
         seen = set()
         while waiting:
@@ -154,7 +156,7 @@ class _Copier:
             if id(part) in self._memo or id(part) in seen:
                 continue
             seen.add(id(part))
-            if _is_constant(part):  # so `self.mode is FAST` holds in a copy too
+            if is_noted_constant(part) or _cannot_change(part):
                 self._memo[id(part)] = part
             elif has_only_attributes(kind):
                 self._copy_object(part)
@@ -220,19 +222,19 @@ def has_only_attributes(kind: type[Any]) -> bool:
     return not has_hooks and kind not in dispatch_table
 
 
-def _is_constant(obj: Any) -> bool:
+def _cannot_change(obj: Any) -> bool:
     """Return whether nothing in an object can change. A user's frozen class may hold a list."""
     kind: Any = type(obj)
     if kind is object or issubclass(kind, (*_CODE, Enum, BaseException)):
         return True
     if issubclass(kind, tuple | frozenset):
-        return not getattr(obj, "__dict__", None) and all(map(_is_constant, obj))
+        return not getattr(obj, "__dict__", None) and all(map(_cannot_change, obj))
     if not (is_immutable(kind) and is_user_class(kind)):
         return is_immutable(kind)
     if issubclass(kind, _SCALARS):
         return not getattr(obj, "__dict__", None)
     parts = structs.astuple(obj) if issubclass(kind, Struct) else all_attributes(obj).values()
-    return all(map(_is_constant, parts))
+    return all(map(_cannot_change, parts))
 
 
 def _all_immutable(items: Iterable[Any]) -> bool:
