@@ -12,6 +12,7 @@ DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
 
 SHARED = {
     "caller", "exports", "file_sync", "line_tracer", "private_files", "progress", "system_files",
+    "user_files",
 }  # fmt: skip
 """What any part of the engine may import."""
 
@@ -23,6 +24,7 @@ MAY_IMPORT = {
     "line_tracer": set(),
     "private_files": set(),
     "system_files": set(),
+    "user_files": set(),
     "extras": set(),
     "raw_output": set(),
     "runner": set(),

@@ -8,14 +8,11 @@ import contextlib
 import io
 import operator
 import pickle
-import site
 import sys
-import sysconfig
 from annotationlib import ForwardRef
 from collections.abc import Callable
 from concurrent.futures import Executor, Future
-from functools import cache, partial
-from pathlib import Path
+from functools import partial
 from types import FunctionType, ModuleType
 from typing import Any, Final, TypeAliasType, TypeVar
 
@@ -23,6 +20,7 @@ import cloudpickle
 
 from paxos_engine.caller import is_lazy_import, without_annotations
 from paxos_engine.roles.assembly.constants import forget_constants
+from paxos_engine.user_files import is_users_file
 
 OWN_PACKAGES: Final = ("paxos_engine", "paxos_tui")
 """Every worker has these, although a checkout keeps them outside of site-packages."""
@@ -116,16 +114,7 @@ def _user_modules() -> list[ModuleType]:
         if package in OWN_PACKAGES or type(module) is not ModuleType:
             continue
         is_alias = module.__name__ != name
-        if not is_alias and _is_user_file(vars(module).get("__file__") or ""):
+        file = vars(module).get("__file__") or ""
+        if not is_alias and file.endswith(".py") and is_users_file(file):
             modules.append(module)
     return modules
-
-
-@cache
-def _is_user_file(file: str) -> bool:
-    return file.endswith(".py") and not any(map(Path(file).is_relative_to, _installed_folders()))
-
-
-@cache
-def _installed_folders() -> list[str]:
-    return [sysconfig.get_path("stdlib"), *site.getsitepackages(), site.getusersitepackages()]

@@ -11,6 +11,7 @@ from types import CellType, FunctionType, ModuleType, NoneType, SimpleNamespace
 from typing import Any, Final
 
 from paxos_engine.roles.assembly.attributes import OWN_PACKAGES, is_user_class
+from paxos_engine.user_files import is_installed
 
 _ATOMS: Final = frozenset({NoneType, bool, int, float, str, bytes})
 _HOLDERS: Final = (Collection, SimpleNamespace, CellType, partial, classmethod, staticmethod)
@@ -82,6 +83,6 @@ def _parts(obj: Any) -> Iterable[object]:
 def _globals(namespace: Mapping[str, Any]) -> list[object]:
     """Return the values of a user's module, and nothing for Python's, ours or an installed one."""
     package, _, _ = str(namespace.get("__name__")).partition(".")
-    if package in OWN_PACKAGES or "-packages" in str(namespace.get("__file__")):
+    if package in OWN_PACKAGES or is_installed(str(namespace.get("__file__"))):
         return []
     return [value for name, value in namespace.items() if not name.startswith("__")]
