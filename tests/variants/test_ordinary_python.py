@@ -144,6 +144,7 @@ class Plain: ...
 DURABLE, PATIENT = Policy({"sync": True}), Policy(timedelta(1))
 TABLE = {"plain": Plain(), "proxy": Policy(MappingProxyType({}))}
 EVERY_STATE = []
+COMPILED = type("function", (), {"__module__": None})()  # as in Cython, its module is no text
 
 class Same(RIGHT.acceptor):
     USUAL = Policy([])
