@@ -10,7 +10,7 @@ from datetime import date
 from decimal import Decimal
 from fractions import Fraction
 from functools import partial
-from types import SimpleNamespace
+from types import ModuleType, SimpleNamespace
 
 import pytest
 
@@ -92,7 +92,7 @@ def acceptor_with(make):
 
 def holding(value):
     role = ProtocolConfig(rules=acceptor_with(lambda: None)).make("A1", 1)
-    role.extra = value  # in the closure of its class, it would be a constant of all nodes
+    role.extra = value  # in the closure of its class, a frozen one would be a constant
     return role
 
 
@@ -128,22 +128,24 @@ def test_constants_and_references_to_the_role_keep_their_identity():
 
 
 CONSTANTS = """\
-from dataclasses import dataclass, replace
+from collections import Counter
+from dataclasses import replace
 from datetime import timedelta
+from functools import cache
 from types import MappingProxyType
 from paxos_engine import RIGHT
 import near_modes
-lazy from lazy_modes import LAZY
+from near_modes import Policy
+lazy from lazy_modes import LAZY, WATCHED
 
-@dataclass(frozen=True)
-class Policy:
-    options: object
-
-class Plain: ...
+@cache
+def named(name):
+    return Policy([name])
 
 DURABLE, PATIENT = Policy({"sync": True}), Policy(timedelta(1))
-TABLE = {"plain": Plain(), "proxy": Policy(MappingProxyType({}))}
-EVERY_STATE = []
+TABLE = {"proxy": Policy(MappingProxyType({}))}
+class Counts(Counter): ...
+COUNTS = {"A1": Counts()}
 COMPILED = type("function", (), {"__module__": None})()  # as in Cython, its module is no text
 
 class Same(RIGHT.acceptor):
@@ -152,11 +154,14 @@ class Same(RIGHT.acceptor):
     def __init__(self, *arguments, **options):
         super().__init__(*arguments, **options)
         self.modes = self.constants()
-        self.heard = Policy([])
-        EVERY_STATE.append(self.heard)
+        self.notes = Policy([])
+        self.heard = []
+        self.counts = COUNTS.get(self.name)
+        WATCHED.append(self.heard)
 
-    def constants(self, default=Plain()):
-        return [DURABLE, PATIENT, *TABLE.values(), self.USUAL, default, near_modes.NEAR, LAZY]
+    def constants(self, default=Policy({})):
+        nested = [*TABLE.values(), self.USUAL, default]
+        return [DURABLE, PATIENT, *nested, named("cached"), near_modes.NEAR, LAZY]
 
     def receive(self, envelope, now):
         if self.modes[0] is not DURABLE:
@@ -166,23 +171,53 @@ class Same(RIGHT.acceptor):
 RULES = replace(RIGHT, acceptor=Same)
 """
 
+NEAR_MODES = """\
+from dataclasses import dataclass
+
+@dataclass(frozen=True)
+class Policy:
+    options: object
+
+NEAR = Policy({})
+"""
+
+LAZY_MODES = """\
+from near_modes import Policy
+LAZY, WATCHED = Policy({}), []
+"""
+
 
 @pytest.fixture
 def with_constants(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "path", sys.path.copy())
-    (tmp_path / "near_modes.py").write_text("NEAR = {'sync': True}\n")
-    (tmp_path / "lazy_modes.py").write_text("LAZY = {'sync': False}\n")
+    (tmp_path / "near_modes.py").write_text(NEAR_MODES)
+    (tmp_path / "lazy_modes.py").write_text(LAZY_MODES)
     (path := tmp_path / "mine.py").write_text(CONSTANTS)
     yield load_variant(path)
     del sys.modules["near_modes"], sys.modules["lazy_modes"]
 
 
-def test_what_the_file_holds_stays_one_object_and_what_a_node_makes_is_copied(with_constants):
+def test_a_frozen_constant_stays_one_object(with_constants):
+    role = ProtocolConfig(rules=with_constants.classes).make("A1", 1)
+    assert list(map(id, clone(role).modes)) == list(map(id, role.constants()))
+
+
+def test_a_constant_that_only_the_module_of_its_class_holds_stays_one_object(monkeypatch):
+    module = ModuleType("inner_modes")  # as if a method had imported it
+    monkeypatch.setitem(sys.modules, module.__name__, module)
+    exec(NEAR_MODES, vars(module))
+    role = holding(None)
+    role.extra = module.NEAR
+    assert clone(role).extra is module.NEAR
+
+
+def test_the_state_of_a_node_is_copied_even_if_a_global_holds_it_too(with_constants):
     role = ProtocolConfig(rules=with_constants.classes).make("A1", 1)
     copy = clone(role)
-    assert list(map(id, copy.modes)) == list(map(id, role.constants()))
-    copy.heard.options.append(1)
-    assert role.heard.options == []
+    copy.notes.options.append(1)
+    copy.heard.append(1)
+    copy.counts["votes"] += 1
+    assert (role.notes.options, role.heard, role.counts) == ([], [], {})
 
 
 @pytest.mark.slow
@@ -190,7 +225,9 @@ def test_what_the_file_holds_stays_one_object_and_what_a_node_makes_is_copied(wi
 def test_constants_stay_one_object_in_each_task_of_a_worker(with_constants):
     from paxos_engine.simulation.user_modules import _pickle_task
 
-    del sys.modules[with_constants.classes.acceptor.__module__].TABLE["proxy"]  # no pickle has one
+    module = sys.modules[with_constants.classes.acceptor.__module__]
+    module.TABLE.clear()  # no pickle holds a proxy or a cache
+    module.named = str
     *_, search = chain_searches(with_constants.classes, 8)
     task = _pickle_task(partial(search._play_batch, with_constants, range(1)))
     worker = (

@@ -30,7 +30,7 @@ from paxos_engine.roles.assembly.attributes import (
     attributes_of,
     is_user_class,
 )
-from paxos_engine.roles.assembly.constants import is_noted_constant, note_late_imports
+from paxos_engine.roles.assembly.constants import held_by_code
 from paxos_engine.roles.history.log import Chosen
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
@@ -78,6 +78,7 @@ class _Copier:
 
     def __init__(self, memo: dict[int, Any]) -> None:
         self._memo = memo
+        self._owners: set[Any] = set()  # the users' classes whose attributes are copied
 
     def copy(self, obj: Any) -> Any:
         if is_immutable(type(obj)):
@@ -139,6 +140,7 @@ class _Copier:
     def copy_added(self, new: object, attributes: Mapping[str, Any]) -> None:
         """Give `new` copies of the attributes that a user's class has added."""
         for name, value in attributes.items():
+            self._owners.add(type(new))
             try:
                 copied = self._copy_any(value)
             except TypeError as error:
@@ -147,7 +149,6 @@ class _Copier:
 
     def _copy_any(self, value: Any) -> Any:
         """Copy with `deepcopy`, but share constants, and copy plain objects as everywhere else."""
-        note_late_imports()
         waiting = [value]
         seen = set()
         while waiting:
@@ -156,13 +157,20 @@ class _Copier:
             if id(part) in self._memo or id(part) in seen:
                 continue
             seen.add(id(part))
-            if is_noted_constant(part) or _cannot_change(part):
+            if _cannot_change(part) or self._is_frozen_constant(part):
                 self._memo[id(part)] = part
             elif has_only_attributes(kind):
                 self._copy_object(part)
             elif issubclass(kind, Collection | MethodType | partial):
                 waiting += gc.get_referents(part)
         return deepcopy(value, self._memo)
+
+    def _is_frozen_constant(self, obj: Any) -> bool:
+        """Return whether an object is frozen, and belongs to the user's code and not to a node."""
+        kind: Any = type(obj)
+        if not (is_immutable(kind) and is_user_class(kind)):
+            return False
+        return any(id(obj) in held_by_code(code) for code in (*self._owners, kind))
 
 
 class _ReplacingCopier(_Copier):

@@ -1,40 +1,41 @@
-"""Finds the constants of a variant: the objects that its code holds before any node exists.
+"""Finds the objects that a user's code holds itself, such as its globals and class attributes.
 
-They are no node's state, so all copies of a node share them, and `self.mode is FAST` holds in each.
+A frozen one among them is a constant. All copies of a node share it, so that `self.mode is FAST`
+holds in each. Any other may be a node's state, which a registry or a table by name also holds.
 """
 
 import gc
-import sys
 from collections.abc import Collection, Iterable, Mapping
 from functools import cache, partial
-from types import CellType, FunctionType, ModuleType, NoneType, SimpleNamespace
-from typing import Any, Final
+from types import CellType, FunctionType, ModuleType, SimpleNamespace
+from typing import Any, Final, cast
 
 from paxos_engine.roles.assembly.attributes import OWN_PACKAGES, is_user_class
 from paxos_engine.user_files import is_installed
 
-_ATOMS: Final = frozenset({NoneType, bool, int, float, str, bytes})
-_HOLDERS: Final = (Collection, SimpleNamespace, CellType, partial, classmethod, staticmethod)
-
-_constants: Final[dict[int, object]] = {}  # by id; holding them keeps the ids unique
-_seen_modules: Final[set[str]] = set()
+_CACHE: Final = type(cache(print))
+_HOLDERS: Final = (
+    Collection,
+    SimpleNamespace,
+    CellType,
+    partial,
+    classmethod,
+    staticmethod,
+    _CACHE,
+)
 
 
 @cache
-def note_constants(kind: Any) -> None:
-    """Remember what the code of a user's class can reach. Call it before the class is used."""
-    if is_user_class(kind):
-        note_late_imports()
-        _seen_modules.update(sys.modules)
-        _collect([kind])
-
-
-def note_late_imports() -> None:
-    """Add the modules that a variant has imported since, lazily or inside a function."""
-    if _seen_modules and next(reversed(sys.modules)) not in _seen_modules:
-        late = sys.modules.keys() - _seen_modules
-        _seen_modules.update(late)
-        _collect(map(sys.modules.get, late))
+def held_by_code(kind: Any) -> Mapping[int, object]:
+    """Return the objects of users' classes that the code of the class `kind` can reach, by id."""
+    reached: dict[int, Any] = {}
+    waiting = [kind]
+    while waiting:
+        obj = waiting.pop()
+        if id(obj) not in reached:
+            reached[id(obj)] = obj
+            waiting += _parts(obj)
+    return {key: obj for key, obj in reached.items() if is_user_class(cast("Any", type(obj)))}
 
 
 @cache
@@ -46,24 +47,7 @@ def constants_token() -> object:
 def forget_constants() -> None:
     """Begin anew, because the classes have got other constants. Earlier nodes no longer fit."""
     constants_token.cache_clear()
-    note_constants.cache_clear()
-    _constants.clear()
-
-
-def is_noted_constant(obj: object) -> bool:
-    """Return whether a variant's code held `obj` before any of its nodes could have made it."""
-    return id(obj) in _constants
-
-
-def _collect(roots: Iterable[object]) -> None:
-    found: dict[int, object] = {}
-    waiting = list(roots)
-    while waiting:
-        obj = waiting.pop()
-        if type(obj) not in _ATOMS and id(obj) not in found:
-            found[id(obj)] = obj
-            waiting += _parts(obj)
-    _constants.update(found)
+    held_by_code.cache_clear()
 
 
 def _parts(obj: Any) -> Iterable[object]:
@@ -75,9 +59,10 @@ def _parts(obj: Any) -> Iterable[object]:
         return obj.__defaults__, obj.__kwdefaults__, obj.__closure__, *_globals(obj.__globals__)
     if issubclass(kind, type):
         return (*vars(obj).values(), *obj.__bases__) if is_user_class(obj) else ()
-    if any(str(base.__module__).startswith("paxos_engine.") for base in kind.__mro__):
-        return ()  # it may be a node
-    return gc.get_referents(obj) if is_user_class(kind) or issubclass(kind, _HOLDERS) else ()
+    if not is_user_class(kind):
+        return gc.get_referents(obj) if issubclass(kind, _HOLDERS) else ()
+    is_part_of_node = any(str(base.__module__).startswith("paxos_engine.") for base in kind.__mro__)
+    return () if is_part_of_node else gc.get_referents(obj)
 
 
 def _globals(namespace: Mapping[str, Any]) -> list[object]:
