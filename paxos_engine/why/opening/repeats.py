@@ -25,14 +25,14 @@ def repeats_among(evidence: Evidence, journeys: Sequence[Journey]) -> Iterator[F
     for sender in {journey.sender for journey in journeys}:
         for other in evidence.journeys.sent_by(sender):
             if ROW_KINDS[type(other.body)] == kind:
-                for item in _items(other.body):
+                for item in _items(evidence, other.body):
                     by_item[sender, item].append(other)
     for journey in journeys:
-        alike = [by_item[journey.sender, item] for item in _items(journey.body)]
+        alike = [by_item[journey.sender, item] for item in _items(evidence, journey.body)]
         yield from _repeat(evidence, journey, alike)
 
 
-def _items(body: msg.Message) -> Sequence[Hashable]:
+def _items(evidence: Evidence, body: msg.Message) -> Sequence[Hashable]:
     """Return the parts of a message that may be repeated in another combination."""
     match body:
         case msg.Accept() | msg.Accepts():
@@ -43,7 +43,8 @@ def _items(body: msg.Message) -> Sequence[Hashable]:
         case msg.Request() | msg.Requests():
             return requested_keys(body)
         case msg.Reply() | msg.Replies():
-            return replies_in(body)
+            # A row has reworded results, and the trace has the stored ones.
+            return replies_in(evidence.view.messages.results.reword(body))
     return () if isinstance(body, _PERIODIC) else (body,)
 
 

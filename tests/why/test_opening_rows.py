@@ -1,0 +1,40 @@
+"""The opening of a row whose messages differ from those in the trace."""
+
+import pytest
+from msgspec.structs import replace
+
+from paxos_engine import Command
+from paxos_engine.ladder.fold import Ladder
+from paxos_engine.roles import events as ev
+from paxos_engine.roles import messages as msg
+from paxos_engine.why.event import explain_messages, opening_of
+from tests.why.handwritten import evidence_of, trace
+
+FIRST = msg.Reply("C1", 1, 2, "ok")
+SECOND = msg.Reply("C1", 2, 3, "ok")
+
+
+def opening_of_last_row(*events) -> list[str]:
+    """Return the opening of the last row of messages, in a run of the built-in store."""
+    header, *rest = trace(("C1", ev.Submitted("C1", 1, Command("C1", 1, "x"))), *events)
+    entries = [replace(header, event=replace(header.event, has_own_machine=False)), *rest]
+    ladder = Ladder()
+    for entry in entries:
+        ladder.apply(entry)
+    *_, row = (row for row in ladder.rows if row.messages)
+    found = explain_messages(evidence_of(entries), row)
+    return [reason.text for reason in opening_of(found)]
+
+
+@pytest.mark.parametrize("body", [FIRST, msg.Replies((FIRST, SECOND))], ids=["one", "several"])
+def test_a_reply_whose_result_is_reworded_is_known_to_be_a_repetition(body) -> None:
+    lines = opening_of_last_row(
+        ("L1", ev.Sent("first", "C1", body, 0)),
+        ("C1", ev.Lost("first", "L1", "drop")),
+        ("L1", ev.Sent("second", "C1", body, 0)),
+    )
+    assert "'ordered' from #2" in lines[0]
+    assert lines[-2:] == [
+        "It repeats what was sent before.",
+        "It follows an earlier attempt that was lost.",
+    ]
