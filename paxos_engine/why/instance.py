@@ -260,7 +260,16 @@ def _under_other_numbers(
 
 def _highest_proposal(evidence: Evidence, instance: int) -> tuple[ProposalNumber, Value] | None:
     """Return the proposal with the highest number that any node has made or accepted."""
-    cells = [evidence.view.cell(name, instance) for name in evidence.view.nodes]
+    view = evidence.view
+    # What a leader has learned stands for a proposal, unless it was decided without any vote.
+    unfounded = {
+        (event.number, event.value)
+        for _, event in evidence.about(instance, ev.Learned)
+        if event.source == "votes" and not event.voters
+    }
+    of_leaders = [view.cell(node.name, instance) for node in view.leaders]
+    cells = [cell for cell in of_leaders if (cell.number, cell.value) not in unfounded]
+    cells += [view.cell(node.name, instance) for node in view.acceptors]
     held = [(c.number, c.value) for c in cells if c.number is not None and c.value is not None]
     proposed = [(event.number, event.value) for _, event in evidence.proposals(instance)]
     return max([*held, *proposed], key=lambda found: found[0], default=None)

@@ -26,7 +26,7 @@ from paxos_engine.roles.messages import (
     PreVoteReply,
     Redirect,
 )
-from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.scenarios import parse_scenario, perform, shipped_scenario
 from paxos_engine.why.glossary import GLOSSARY, meaning, words_in
 from paxos_engine.why.sentences import wrong_rule
@@ -571,3 +571,19 @@ def test_an_arrival_that_may_be_missing_from_the_trace_is_not_denied(is_foreign:
     if is_foreign:
         entries = [replace(header, event=replace(header.event, ports=None)), sent]
     assert explain_event(evidence_of(entries), sent).reasons[0].text == "It was not seen to arrive."
+
+
+@pytest.mark.parametrize(
+    ("before", "title"),
+    [
+        ([], "#1 is empty: nobody has proposed anything for it yet."),
+        ([ev.Proposed(1, ProposalNumber(1, 1), X, ())], "#1 is open: L1 has proposed 'set x 1'"),
+    ],
+)
+def test_a_value_that_a_leader_has_decided_alone_is_not_called_proposed(before, title) -> None:
+    alone = ev.Learned(1, ProposalNumber(1, 1), NOOP, "votes")
+    told = replace(alone, source="catch-up", peer="L1")
+    entries = trace(*(("L1", event) for event in (*before, alone)), ("L2", told))
+    explanation = explain_instance(evidence_of(entries), 1)
+    assert explanation.title.text.startswith(title)
+    assert "L1 treated a no-op as chosen without a single vote" in text_of(explanation)
