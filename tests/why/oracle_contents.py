@@ -3,6 +3,9 @@
 import re
 from collections import defaultdict
 from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
@@ -35,6 +38,41 @@ class Run:
     def before(self, entry: ev.Entry, kind: type) -> list[ev.Entry]:
         """Return the earlier events of one type on the same node."""
         return [e for e in self.on[entry.node] if type(e.event) is kind and e.seq < entry.seq]
+
+
+class Narrowing(NamedTuple):
+    """The commands or the instances to which a folded log has narrowed a row; none if whole."""
+
+    commands: Collection[tuple[str, int]] = ()
+    instances: Collection[int] = ()
+
+    def shown(self, sent: ev.Entry) -> ev.Entry:
+        """Return a sending with only what the row shows; all of it, if it has none of that."""
+        body = sent.event.body
+        match body:
+            case msg.Requests(items) | msg.Replies(items):
+                if own := tuple(it for it in items if (it.client, it.sequence) in self.commands):
+                    body = type(body)(own)
+            case msg.Accepted():
+                voted = instances_carried(body)
+                if (own := voted.intersection(self.instances)) and own != voted:
+                    body = replace(body, intervals=tuple((at, at) for at in sorted(own)))
+            case msg.Accepts(_, first, values):
+                if own := instances_carried(body).intersection(self.instances):
+                    kept = values[min(own) - first : max(own) - first + 1]  # it can have no holes
+                    body = replace(body, first=min(own), values=kept)
+        return replace(sent, event=replace(sent.event, body=body))
+
+
+WHOLE = Narrowing()
+
+
+def instances_carried(body: msg.Message) -> set[int]:
+    """Return the instances of a vote or of several accepts, which a row may show in part."""
+    if isinstance(body, msg.Accepts):
+        return set(range(body.first, body.first + len(body.values)))
+    spans = body.intervals if isinstance(body, msg.Accepted) else ()
+    return {at for low, high in spans for at in range(low, high + 1)}
 
 
 def nodes_in(text: str) -> set[str]:

@@ -22,7 +22,7 @@ from paxos_tui.timeline.timeline import Timeline
 from tests.bundled_scenarios import played
 from tests.tui.driving import finish, timeline_of
 from tests.tui.lessons import COURSE
-from tests.why.oracle_contents import Run
+from tests.why.oracle_contents import WHOLE, Narrowing, Run
 from tests.why.oracle_openings import Line, event_faults, message_faults
 from tests.why.random_runs import run
 from tests.why.vocabulary import is_out_of_place
@@ -81,7 +81,8 @@ class Examiner:
             seqs = [message.seq for message in row.until(now)] or [row.seq]
             found = finish(explain_row(timeline, row))
             late = {message.ident for message in row.messages if message.late}
-            self._judge(found, trace, [trace.at[seq] for seq in seqs], now, late)
+            selected = [trace.at[seq] for seq in seqs]
+            self._judge(found, trace, selected, now, late, narrowing_of(timeline, row))
 
     def _events(self, entries: Sequence[Entry], is_textbook: bool) -> None:
         trace = Run(entries, is_textbook=is_textbook)
@@ -107,16 +108,21 @@ class Examiner:
             yield from self._rng.sample(alike, min(PER_KIND, len(alike)))
 
     def _judge(
-        self, found: Explanation, trace: Run, selected: Sequence[Entry], now: int, late=()
+        self,
+        found: Explanation,
+        trace: Run,
+        selected: Sequence[Entry],
+        now: int,
+        late=(),
+        narrowing: Narrowing = WHOLE,
     ) -> None:
         self.asked += 1
         opening = opening_of(found)
         assert list(found.lines[: len(opening)]) == opening, "the background comes last"
         lines = [Line(reason.text, reason.events) for reason in opening or found.lines]
         if isinstance(selected[0].event, OF_MESSAGES):
-            faults = list(
-                message_faults(trace, lines, [entry.seq for entry in selected], now, late)
-            )
+            seqs = [entry.seq for entry in selected]
+            faults = list(message_faults(trace, lines, seqs, now, late, narrowing))
         else:
             faults = list(event_faults(trace, lines, selected[0]))
         wording = found.title.wording
@@ -127,6 +133,13 @@ class Examiner:
         ]
         said = " ".join(line.text for line in lines)
         self.faults += [f"event {selected[0].seq}: {fault} IN {said}" for fault in faults]
+
+
+def narrowing_of(timeline: Timeline, row: Row) -> Narrowing:
+    """Return what the log has kept of a row, if that is less than the ladder has."""
+    whole = next(it for it in timeline.log.ladder().rows if it.seq == row.seq)
+    spans = row.instances if row.instances != whole.instances else ()
+    return Narrowing(row.only_commands, {at for low, high in spans for at in range(low, high + 1)})
 
 
 def random_moves(examiner: Examiner, lab: Lab, rng: random.Random, count: int) -> None:
