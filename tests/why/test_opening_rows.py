@@ -1,5 +1,7 @@
 """The opening of a row whose messages differ from those in the trace."""
 
+import dataclasses
+
 import pytest
 from msgspec.structs import replace
 
@@ -14,7 +16,7 @@ FIRST = msg.Reply("C1", 1, 2, "ok")
 SECOND = msg.Reply("C1", 2, 3, "ok")
 
 
-def opening_of_last_row(*events) -> list[str]:
+def opening_of_last_row(*events, only_commands=()) -> list[str]:
     """Return the opening of the last row of messages, in a run of the built-in store."""
     header, *rest = trace(("C1", ev.Submitted("C1", 1, Command("C1", 1, "x"))), *events)
     entries = [replace(header, event=replace(header.event, has_own_machine=False)), *rest]
@@ -22,6 +24,7 @@ def opening_of_last_row(*events) -> list[str]:
     for entry in entries:
         ladder.apply(entry)
     *_, row = (row for row in ladder.rows if row.messages)
+    row = dataclasses.replace(row, only_commands=frozenset(only_commands))
     found = explain_messages(evidence_of(entries), row)
     return [reason.text for reason in opening_of(found)]
 
@@ -38,3 +41,27 @@ def test_a_reply_whose_result_is_reworded_is_known_to_be_a_repetition(body) -> N
         "It repeats what was sent before.",
         "It follows an earlier attempt that was lost.",
     ]
+
+
+def answered(reply: msg.Reply) -> ev.Answered:
+    return ev.Answered("C1", reply.sequence, reply.instance, "ok", "chosen", 0.1)
+
+
+@pytest.mark.parametrize(
+    ("reactions", "effects"),
+    [
+        ([answered(FIRST), answered(SECOND)], ["C1 then stopped waiting for this answer."]),
+        ([answered(FIRST)], []),
+        ([ev.SessionOpened("C1", 1)], []),
+    ],
+)
+def test_a_narrowed_row_claims_no_effect_of_the_replies_that_it_leaves_out(reactions, effects):
+    replies = msg.Replies((msg.Reply("C1", 0, 1, ""), FIRST, SECOND))
+    lines = opening_of_last_row(
+        ("L1", ev.Sent("m", "C1", replies, 0)),
+        ("C1", ev.Delivered("m", "L1")),
+        *(("C1", reaction) for reaction in reactions),
+        only_commands=[("C1", 2)],
+    )
+    assert lines[0] == "L1 sends a reply to C1: 'ok' from #3 for command 2."
+    assert [line for line in lines if " then " in line] == effects

@@ -10,6 +10,7 @@ from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ProposalNumber, commands_of
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.journeys import Journey
+from paxos_engine.why.opening.contents import replies_in
 from paxos_engine.why.opening.phrases import instances_text, names_text, values_text
 from paxos_engine.why.reason import Reason, because
 
@@ -24,7 +25,6 @@ _ON_VALUES: Final = {
 """The kinds of sentence for the events that have an instance and a value."""
 
 _OTHER_CAUSES: Final[dict[type[ev.Event], tuple[type[msg.Message], ...]]] = {
-    **dict.fromkeys((ev.Answered, ev.SessionOpened), (msg.Reply, msg.Replies)),
     ev.Retried: (msg.Redirect,),
     ev.Admitted: (msg.Admit,),
 }
@@ -70,6 +70,10 @@ def _answers(event: ev.Event, body: msg.Message) -> bool:
             return not commands.isdisjoint(requested_keys(body))
         case ev.Learned():
             return _is_about(body, event.instance)
+        case ev.Answered(sequence=sequence):  # a row may show only some of a message's replies
+            return any(reply.sequence == sequence for reply in replies_in(body))
+        case ev.SessionOpened(session=session):
+            return any(reply.instance == session for reply in replies_in(body))
         case ev.Yielded():
             return event.number in (number, getattr(body, "promised", None))
         case ev.SnapshotMade(kind):
