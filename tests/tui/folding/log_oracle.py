@@ -54,7 +54,7 @@ ROW_ENDS = (*LANDMARKS, ev.FaultsChanged, ev.Suspected, ev.Yielded, ev.Submitted
 NETWORK_REASONS = ("loss", "cut", "partition", "queue full")
 
 
-@dataclass
+@dataclass(eq=False)
 class Try:
     """A message that may be repeated. Its fate is empty, "arrived", or the reason for its loss."""
 
@@ -243,7 +243,9 @@ class Line:
         self.clean_receivers = {
             name for name, x in columns.items() if re.search("[◀▶]", crossed[x - 1 : x + 3])
         }
+        self.crossed = {name for name, x in columns.items() if "✗" in text[x - 1 : x + 3]}
         self.instances = instances_in(text)
+        self.subjects = self.instances or set(TYPED.findall(text))
 
     def says(self, pattern, instances=None):
         is_about = instances is None or self.instances & instances
@@ -273,6 +275,23 @@ def surely_in(line, kind, tries, end):
             sure.append(it)
         fates[it.to].append(it.fate)
     return sure
+
+
+def lost_among(tries):
+    return {it for it in tries if it.fate in NETWORK_REASONS}
+
+
+def sent_above(line, above, tries, lost):
+    """Return the tries from the time of a row that are in the row of retries `above` it.
+
+    A broadcast may begin in that row, and go on in this one. The split is put just after the last
+    of the `lost` tries that this row does not show. The row above must show all that it gets.
+    """
+    broadcast = [it for it in tries if line.earliest <= it.t <= line.latest]
+    first = broadcast[:-1]  # the row has at least the last
+    while first and not (first[-1] in lost and first[-1].to in line.clean_receivers):
+        first.pop()
+    return first if all(it.to in above.crossed for it in lost.intersection(first)) else []
 
 
 class Screen:
@@ -422,19 +441,33 @@ class Screen:
 
     def hidden_losses(self):
         """Yield a sentence for each row of retries that leaves out a try that the network lost."""
-        for (sender, kind), tries in self.run.tries.items():
-            for line in self._saying(RETRY_ROWS[kind]):
-                is_client = sender.startswith("C")
-                if not (is_client if line.says("request again") else sender in line.senders):
-                    continue
-                end = min((t for t in self.run.row_ends if t >= line.earliest), default=math.inf)
-                sure = surely_in(line, kind, tries, end if is_client else 0)
-                dropped = [it.to for it in sure if it.fate in NETWORK_REASONS]
+        for sender, kind in self.run.tries:
+            for line, lost in self._lost_tries(sender, kind).items():
+                dropped = [it.to for it in lost]
                 if clean := line.clean_receivers.intersection(dropped):
                     yield f"a lost try to {sorted(clean)} is drawn as arrived: {line.text}"
                 count = re.search(r"(?<![\w#.])(\d+) (messages )?lost", line.text)
                 if count and int(count[1]) < len(dropped):
                     yield f"at least {len(dropped)} tries are lost in: {line.text}"
+
+    def _lost_tries(self, sender, kind):
+        """Return each of a sender's rows of retries, with the lost tries that it must show."""
+        tries = self.run.tries[sender, kind]
+        is_client = sender.startswith("C")
+        lost = {}
+        for line in self._saying(RETRY_ROWS[kind]):
+            if not (is_client if line.says("request again") else sender in line.senders):
+                continue
+            end = min((t for t in self.run.row_ends if t >= line.earliest), default=math.inf)
+            end = end if is_client else 0
+            own = lost_among(surely_in(line, kind, tries, end))
+            above = next((it for it in reversed(lost) if it.subjects == line.subjects), None)
+            if above and (moved := sent_above(line, above, tries, own)):
+                lost[above] |= own.intersection(moved)
+                rest = [it for it in tries if it not in moved]
+                own = lost_among(surely_in(line, kind, rest, end))
+            lost[line] = own
+        return lost
 
     def _told_too_late(self):
         times = {it.value: it.requested_at for it in self.run.commands.values() if it.requested_at}
