@@ -97,7 +97,8 @@ class TypedCommand:
     proposals: set = field(default_factory=set)  # pairs of instance and number
     chosen: set = field(default_factory=set)  # instances
     replies: set = field(default_factory=set)  # instances
-    has_arrived: bool = False
+    last_reply_at: float = -math.inf  # when one last left
+    last_arrival_at: float = -math.inf  # when one last arrived
     receivers: set = field(default_factory=set)  # the leaders that a request has reached
     asked: dict = field(default_factory=dict)  # by proposal: whether one had reached its leader
 
@@ -139,7 +140,7 @@ class Run:
                 self._read_message(entry, event.body)
             case ev.Delivered():
                 for command in self._replies.get(event.message, ()):
-                    command.has_arrived = True
+                    command.last_arrival_at = entry.t
                 for command in self._requests.get(event.message, ()):
                     command.receivers.add(entry.node)
             case ev.FaultsChanged() if event.plan != self._plan:
@@ -178,6 +179,7 @@ class Run:
                 for reply in body.replies if isinstance(body, msg.Replies) else [body]:
                     for command in self._typed([reply]):
                         command.replies.add(reply.instance)
+                        command.last_reply_at = entry.t
                         self._replies[entry.event.message].append(command)
 
     def _follow_tries(self, entry):
@@ -333,6 +335,19 @@ class Screen:
     def _requests(self, command):
         return self._saying(rf"(request|forwards).* {command.value[:-2]}\b")
 
+    def _replies(self, command):
+        """Return the rows that may hold a reply to a command.
+
+        The other commands of a batch have the same instance. A row is only theirs if it begins
+        after the last reply to this one has left, or for a row of arrivals, has arrived.
+        """
+        found = []
+        for line in self._saying(r" repl(y|ies)\b", command.replies):
+            last = command.last_reply_at if "●" in line.text else command.last_arrival_at
+            if line.earliest <= last:
+                found.append(line)
+        return found
+
     def _vanished(self):
         for t, words in self.run.landmarks:
             is_drawn = any(line.earliest <= t <= line.latest for line in self._saying(words))
@@ -363,7 +378,7 @@ class Screen:
         if not command.requested_at:
             return
         proposed = {instance for instance, _ in command.proposals}
-        replies = self._saying(r"●.* repl(y|ies)\b", command.replies)
+        replies = [line for line in self._replies(command) if "●" in line.text]
         drawn = {"request": self._has_request(command)}
         if proposed:
             drawn["accept"] = self._saying(r"●.* accept\b", command.chosen or proposed)
@@ -375,12 +390,12 @@ class Screen:
             self._requests(command)
             or self._saying(rf"  accept .* {command.value[:-2]}\b")
             or self._saying(r"CHOSEN\]", command.chosen)
-            or self._saying(r" repl(y|ies)\b", command.replies)
+            or self._replies(command)
         )
         if is_visible and (missing := [step for step in drawn if not drawn[step]]):
             yield f"2: '{command.value}' lacks its {' and '.join(missing)}"
         has_only_lost = replies and not any(re.search("[◀○]", line.text) for line in replies)
-        if command.has_arrived and has_only_lost:
+        if command.last_arrival_at > -math.inf and has_only_lost:
             yield f"2: no drawn reply to '{command.value}' arrives"
 
     def _proposed_unasked(self, command):
