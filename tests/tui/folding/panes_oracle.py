@@ -245,17 +245,25 @@ def _periods(lines):
             start = below.earliest
 
 
+def _folded_choices(line):
+    """Return the instances that a fold names as chosen, and how many it counts."""
+    found = re.search(r"(?:#\d+ to #\d+|#\d+| (\d+)(?: instances?)?) chosen", line.text)
+    if not (line.is_fold and found):
+        return set(), 0
+    named = instances_in(found[0])
+    return named, len(named) or int(found[1])
+
+
 def _miscounted_choices(lines, facts):
     drawn = {n for line in lines if line.says(r"#\d+.*\[CHOSEN\]") for n in line.instances}
     counts = []  # of the folds so far, each with its start
     for line, start, end in _periods(lines):
-        found = re.search(r"(?:#\d+ to #\d+|#\d+| (\d+)(?: instances?)?) chosen", line.text)
-        if not (line.is_fold and found):
+        named, count = _folded_choices(line)
+        if not count:
             continue
-        named = instances_in(found[0])
         if wrong := named - (facts.chosen_between(start, end) - drawn):
             yield f"{sorted(wrong)} are drawn, or from another time: {line.text}"
-        counts.append((start, len(named) or int(found[1])))
+        counts.append((start, count))
         total = 0
         for since, count in reversed(counts):
             total += count
@@ -266,14 +274,23 @@ def _miscounted_choices(lines, facts):
 def _vanished_series(lines, facts):
     named = {n for line in lines for n in line.instances}
     counted = 0  # by the rows above, whose last votes may come after the next row has begun
-    for line, below in zip_longest(lines, lines[1:]):
+    for line, below, next_below in zip_longest(lines, lines[1:], lines[2:]):
         between = facts.chosen_between(line.latest, below.earliest if below else math.inf)
         more = re.search(r"CHOSEN\] (?:with |\+)(\d+)", line.text)
         counted = 0 if line.is_fold else counted + int(more[1] if more else 0)
         uncounted = len(between - named) - counted
         counted = max(0, -uncounted)
-        if not line.is_fold and uncounted >= SERIES:
+        if line.is_fold or uncounted < SERIES:
+            continue
+        if not (below and _counts_more(below, next_below, uncounted, named, facts)):
             yield f"{sorted(between - named)} vanish below: {line.text}"
+
+
+def _counts_more(fold, below, more, named, facts):
+    """Return whether a fold counts `more` instances than those of its time that no line names."""
+    own = facts.chosen_between(fold.latest, below.earliest if below else math.inf) - named
+    listed, count = _folded_choices(fold)
+    return not listed and count >= len(own) + more  # those that it lists are among the `named`
 
 
 def _commands_outside_incidents(lines, facts):
