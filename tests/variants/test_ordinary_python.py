@@ -133,6 +133,7 @@ from dataclasses import replace
 from datetime import timedelta
 from functools import cache
 from types import MappingProxyType
+from weakref import WeakValueDictionary
 from paxos_engine import RIGHT
 import near_modes
 from near_modes import Policy
@@ -144,6 +145,7 @@ def named(name):
 
 DURABLE, PATIENT = Policy({"sync": True}), Policy(timedelta(1))
 TABLE = {"proxy": Policy(MappingProxyType({}))}
+BY_NAME, ALIVE = {}, WeakValueDictionary()
 class Counts(Counter): ...
 COUNTS = {"A1": Counts()}
 COMPILED = type("function", (), {"__module__": None})()  # as in Cython, its module is no text
@@ -202,6 +204,20 @@ def test_a_frozen_constant_stays_one_object(with_constants):
     assert list(map(id, clone(role).modes)) == list(map(id, role.constants()))
 
 
+@pytest.mark.parametrize(
+    "lookup",
+    [
+        "named('late')",
+        "BY_NAME.setdefault('late', Policy([]))",
+        "ALIVE.setdefault('late', Policy([]))",
+    ],
+)
+def test_a_constant_that_is_made_after_the_first_copy_stays_one_object(with_constants, lookup):
+    role = clone(ProtocolConfig(rules=with_constants.classes).make("A1", 1))
+    role.late = eval(lookup, vars(sys.modules[type(role).__module__]))
+    assert clone(role).late is role.late
+
+
 def test_a_constant_that_only_the_module_of_its_class_holds_stays_one_object(monkeypatch):
     module = ModuleType("inner_modes")  # as if a method had imported it
     monkeypatch.setitem(sys.modules, module.__name__, module)
@@ -226,8 +242,8 @@ def test_constants_stay_one_object_in_each_task_of_a_worker(with_constants):
     from paxos_engine.simulation.user_modules import _pickle_task
 
     module = sys.modules[with_constants.classes.acceptor.__module__]
-    module.TABLE.clear()  # no pickle holds a proxy or a cache
-    module.named = str
+    module.TABLE.clear()  # no pickle holds a proxy, a cache or a weak reference
+    module.named = module.ALIVE = str
     *_, search = chain_searches(with_constants.classes, 8)
     task = _pickle_task(partial(search._play_batch, with_constants, range(1)))
     worker = (

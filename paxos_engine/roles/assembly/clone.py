@@ -30,7 +30,7 @@ from paxos_engine.roles.assembly.attributes import (
     attributes_of,
     is_user_class,
 )
-from paxos_engine.roles.assembly.constants import held_by_code
+from paxos_engine.roles.assembly.constants import is_held_by_code
 from paxos_engine.roles.history.log import Chosen
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
@@ -170,7 +170,7 @@ class _Copier:
         kind: Any = type(obj)
         if not (is_immutable(kind) and is_user_class(kind)):
             return False
-        return any(id(obj) in held_by_code(code) for code in (*self._owners, kind))
+        return any(is_held_by_code(obj, code) for code in (*self._owners, kind))
 
 
 class _ReplacingCopier(_Copier):

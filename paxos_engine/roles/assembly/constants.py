@@ -5,10 +5,11 @@ holds in each. Any other may be a node's state, which a registry or a table by n
 """
 
 import gc
+import weakref
 from collections.abc import Collection, Iterable, Mapping
 from functools import cache, partial
 from types import CellType, FunctionType, ModuleType, SimpleNamespace
-from typing import Any, Final, cast
+from typing import Any, Final
 
 from paxos_engine.roles.assembly.attributes import OWN_PACKAGES, is_user_class
 from paxos_engine.user_files import is_installed
@@ -25,17 +26,42 @@ _HOLDERS: Final = (
 )
 
 
-@cache
-def held_by_code(kind: Any) -> Mapping[int, object]:
-    """Return the objects of users' classes that the code of the class `kind` can reach, by id."""
-    reached: dict[int, Any] = {}
-    waiting = [kind]
-    while waiting:
-        obj = waiting.pop()
-        if id(obj) not in reached:
-            reached[id(obj)] = obj
-            waiting += _parts(obj)
-    return {key: obj for key, obj in reached.items() if is_user_class(cast("Any", type(obj)))}
+class _Holdings:
+    """What the code of a class can reach. Its dicts and caches may gain more while nodes run."""
+
+    def __init__(self, kind: type[Any]) -> None:
+        self._kind = kind
+        self._search()
+
+    def includes(self, obj: object) -> bool:
+        if id(obj) not in self._reached and self._count_entries() != self._entry_count:
+            self._search()
+        return id(obj) in self._reached
+
+    def _search(self) -> None:
+        reached: dict[int, Any] = {}
+        waiting: list[object] = [self._kind]
+        while waiting:
+            obj = waiting.pop()
+            if id(obj) not in reached:
+                reached[id(obj)] = obj
+                waiting += _parts(obj)
+        self._reached = reached
+        self._dicts = [obj for obj in reached.values() if issubclass(type(obj), dict)]
+        self._caches = [obj for obj in reached.values() if type(obj) is _CACHE]
+        self._entry_count = self._count_entries()
+
+    def _count_entries(self) -> int:
+        cached = sum(function.cache_info().misses for function in self._caches)
+        return cached + sum(map(dict.__len__, self._dicts))
+
+
+_holdings_of: Final = cache(_Holdings)
+
+
+def is_held_by_code(obj: object, kind: Any) -> bool:
+    """Return whether the code of the class `kind` can reach `obj` without a node."""
+    return _holdings_of(kind).includes(obj)
 
 
 @cache
@@ -47,7 +73,7 @@ def constants_token() -> object:
 def forget_constants() -> None:
     """Begin anew, because the classes have got other constants. Earlier nodes no longer fit."""
     constants_token.cache_clear()
-    held_by_code.cache_clear()
+    _holdings_of.cache_clear()
 
 
 def _parts(obj: Any) -> Iterable[object]:
@@ -59,6 +85,8 @@ def _parts(obj: Any) -> Iterable[object]:
         return obj.__defaults__, obj.__kwdefaults__, obj.__closure__, *_globals(obj.__globals__)
     if issubclass(kind, type):
         return (*vars(obj).values(), *obj.__bases__) if is_user_class(obj) else ()
+    if issubclass(kind, weakref.ref):
+        return [obj()]
     if not is_user_class(kind):
         return gc.get_referents(obj) if issubclass(kind, _HOLDERS) else ()
     is_part_of_node = any(str(base.__module__).startswith("paxos_engine.") for base in kind.__mro__)
