@@ -80,11 +80,12 @@ def test_a_bug_ends_the_console_with_one_line_and_saves_the_moves(
 
 
 STUCK_CONSOLE = """
+import os
 import threading
 from paxos_tui.__main__ import main
 from paxos_tui.console.handlers.display import DisplayHandler
 
-DisplayHandler.zoom = lambda self: (print("stuck", file=open(2, "w")), threading.Event().wait())
+DisplayHandler.zoom = lambda self: (os.write(2, b"stuck"), threading.Event().wait())
 main()
 """
 
