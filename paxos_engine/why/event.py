@@ -64,24 +64,21 @@ def explain_messages(evidence: Evidence, row: Row, revealed_seq: int = NOW) -> E
     What the row knows of later events is told as the future, up to `revealed_seq`.
     """
     now = evidence.last.seq if evidence.last is not None else NOW
-    messages = list(row.until(now)) or row.messages[:1]
+    past_count = sum(1 for _ in row.until(now))  # a narrowed row may begin before its messages
+    messages = list(row.until(max(now, revealed_seq))) or row.messages[:1]
     journeys = [journey_in_row(evidence, row, message, revealed_seq) for message in messages]
+    past = journeys[:past_count]
     arrivals = [
         (journey, entry)
-        for journey, message in zip(journeys, messages, strict=True)
+        for journey, message in zip(past, messages, strict=False)
         for entry in journey.arrivals
         if entry.seq == message.seq  # only so in a row of late arrivals
     ]
     if arrivals:
         opening = list(open_with_arrival(evidence, arrivals, is_late=True, is_again=row.again))
     else:
-        opening = list(open_with_sending(evidence, journeys))
-    later = [
-        journey_in_row(evidence, row, message, revealed_seq)
-        for message in row.messages[len(messages) :]
-        if message.seq <= revealed_seq
-    ]
-    opening += later_in_row(evidence, later, are_arrivals=bool(arrivals))
+        opening = list(open_with_sending(evidence, past))
+    opening += later_in_row(evidence, journeys[past_count:], are_arrivals=row.what == "arrival")
     if any(it.body is not message.body for it, message in zip(journeys, messages, strict=True)):
         opening.append(because("row is narrowed"))
     elif len(row.messages) >= MAX_MESSAGES_PER_ROW and row.messages[-1].seq < row.last_seq:

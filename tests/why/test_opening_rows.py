@@ -65,3 +65,26 @@ def test_a_narrowed_row_claims_no_effect_of_the_replies_that_it_leaves_out(react
     )
     assert lines[0] == "L1 sends a reply to C1: 'ok' from #3 for command 2."
     assert [line for line in lines if " then " in line] == effects
+
+
+def test_a_narrowed_row_does_not_call_a_message_sent_before_it_is() -> None:
+    first = Command("C1", 1, "x")
+    second = Command("C1", 2, "y")
+    entries = trace(
+        ("C1", ev.Submitted("C1", 1, first)),
+        ("C1", ev.Submitted("C1", 2, second)),
+        ("C1", ev.Sent("m1", "L1", msg.Request(first), 0)),
+        ("C1", ev.Sent("m2", "L1", msg.Requests((first, second)), 0)),
+    )
+    ladder = Ladder()
+    for entry in entries:
+        ladder.apply(entry)
+    *_, whole = (row for row in ladder.rows if row.messages)
+    row = dataclasses.replace(
+        whole, messages=whole.messages[-1:], only_commands=frozenset({("C1", 2)})
+    )
+    found = explain_messages(evidence_of(entries[:-1]), row)
+    assert [reason.text for reason in opening_of(found)] == [
+        "Later in this row, C1 sends a request to L1: 'y'.",
+        "The row leaves out the other commands that these messages carry.",
+    ]

@@ -78,7 +78,7 @@ class Examiner:
             if row is None or row.violation is not None:
                 continue  # see test_violation.py
             now = timeline.seq
-            seqs = [message.seq for message in row.until(now)] or [row.seq]
+            seqs = [message.seq for message in row.until(timeline.revealed_seq)] or [row.seq]
             found = finish(explain_row(timeline, row))
             late = {message.ident for message in row.messages if message.late}
             selected = [trace.at[seq] for seq in seqs]
@@ -202,7 +202,7 @@ def cases(play: Callable, subjects: Iterable, name: Callable = str, marks=()) ->
         *cases(played_lesson, COURSE.lessons, lambda lesson: lesson.scenario.id),
         *one_in(4, cases(played_scenario, shipped_scenarios(), lambda scenario: scenario.id)),
         *cases(played_lab, range(4, 40), marks=pytest.mark.soak),
-        *cases(simulated_run, range(len(SEEDS), 80), marks=pytest.mark.soak),
+        *cases(simulated_run, range(len(SEEDS), 120), marks=pytest.mark.soak),
     ],
 )
 def test_an_explanation_begins_with_what_is_selected(play: Callable[[Examiner], None]) -> None:
