@@ -256,6 +256,99 @@ def test_constants_stay_one_object_in_each_task_of_a_worker(with_constants):
     assert done.returncode == 0, done.stderr
 
 
+MEMORIES = {}
+LOUD = ["a constant that is not frozen"]
+SQUARES = Mode({})
+
+
+class SharesItsMemory(RIGHT.acceptor):
+    """Ignores repeated messages. A global has its frozen memory too, so its copies share that."""
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.memory = MEMORIES[len(MEMORIES)] = Mode(set())
+
+    def receive(self, envelope, now):
+        is_repeated = envelope.message in self.memory.notes
+        self.memory.notes.add(envelope.message)
+        return self.tick(now) if is_repeated else super().receive(envelope, now)
+
+
+class SilentIfCopied(RIGHT.acceptor):
+    """Its copies send other messages."""
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.mode = LOUD
+
+    def receive(self, envelope, now):
+        return super().receive(envelope, now) if self.mode is LOUD else self.tick(now)
+
+
+class NeverProposesIfCopied(RIGHT.leader):
+    """Its copies differ in their state before they would send anything else."""
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.mode = LOUD
+
+    def receive(self, envelope, now):
+        return super().receive(envelope, now) if self.mode is LOUD else self.tick(now)
+
+
+class FillsAConstant(RIGHT.acceptor):
+    """Keeps computed results in a constant."""
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.squares = SQUARES
+
+    def receive(self, envelope, now):
+        self.squares.notes.setdefault(3, 9)
+        return super().receive(envelope, now)
+
+
+class SetsItsOwnFirst(RIGHT.election):
+    """Its copies get their attributes in another order."""
+
+    def __init__(self, *arguments, **options):
+        self.notes = []
+        super().__init__(*arguments, **options)
+
+
+class RemembersItsWait(RIGHT.election):
+    """Its state depends on the jitter."""
+
+    def back_off(self, now):
+        super().back_off(now)
+        self.waits = [self.suspect_at - now]
+
+
+@pytest.mark.parametrize("crashes", [False, True])
+@pytest.mark.parametrize(
+    ("classes", "name"),
+    [
+        ({"acceptor": SharesItsMemory}, "A1"),
+        ({"acceptor": SilentIfCopied}, "A1"),
+        ({"leader": NeverProposesIfCopied}, "L1"),
+    ],
+)
+def test_the_search_gives_no_verdict_if_a_copy_acts_unlike_its_node(classes, name, crashes):
+    bounds = Bounds(acceptors=2, rounds=1, crashes=crashes, rules=replace(RIGHT, **classes))
+    with pytest.raises(SearchRefused, match=f"a copy of {name} behaves unlike {name} itself"):
+        Search(bounds).run()
+
+
+@pytest.mark.parametrize("crashes", [False, True])
+@pytest.mark.parametrize(
+    "classes",
+    [{"acceptor": FillsAConstant}, {"election": SetsItsOwnFirst}, {"election": RemembersItsWait}],
+)
+def test_the_search_judges_a_variant_whose_copies_act_like_its_nodes(classes, crashes):
+    rules = replace(RIGHT, **classes)
+    assert Search(Bounds(2, rounds=1, crashes=crashes, rules=rules)).run().verdict == "safe"
+
+
 def test_a_value_that_only_copies_itself_is_copied_but_not_searched():
     role = holding(Guarded([1]))
     clone(role).extra.items.append(2)

@@ -73,6 +73,13 @@ def clone_replacing[T](obj: T, replacements: Mapping[Any, Any], fresh: Iterable[
     return copied
 
 
+def has_mutable_additions(role: object) -> bool:
+    """Return whether a user's class has added a value that can change to a role or its parts."""
+    collector = _AdditionCollector()
+    collector.copy(role)
+    return not all(map(_cannot_change, collector.values))
+
+
 class _Copier:
     """Copies each object once, however many others refer to it."""
 
@@ -171,6 +178,17 @@ class _Copier:
         if not (is_immutable(kind) and is_user_class(kind)):
             return False
         return any(is_held_by_code(obj, code) for code in (*self._owners, kind))
+
+
+class _AdditionCollector(_Copier):
+    """Walks a role as a copy does, but only collects the values that a user's class has added."""
+
+    def __init__(self) -> None:
+        super().__init__({})
+        self.values: list[object] = []
+
+    def copy_added(self, new: object, attributes: Mapping[str, Any]) -> None:
+        self.values += attributes.values()
 
 
 class _ReplacingCopier(_Copier):

@@ -167,6 +167,17 @@ class Moves:
         acceptor = self._node_states.intern(NodeState(self.acceptor_steps.start, 0))
         return (self._leaders.intern(tuple(leaders)), *[acceptor] * len(self.shape.acceptor_names))
 
+    def require_faithful_copies(self) -> None:
+        """Raise `SearchRefused` unless the copies of each role stood for it in the steps so far."""
+        if self.bounds.rules == RIGHT:
+            return
+        for steps in (self.acceptor_steps, *self.leader_steps):
+            if not steps.are_copies_faithful():
+                raise SearchRefused(
+                    f"a copy of {steps.name} behaves unlike {steps.name} itself, for example"
+                    " because a global or a cache holds its state, or because of an `is`"
+                )
+
     def require_equal_acceptors(self) -> None:
         """Raise `SearchRefused` unless the first acceptor stood for all in the steps so far."""
         if self.bounds.rules.acceptor is RIGHT.acceptor:

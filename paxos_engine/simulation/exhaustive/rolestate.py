@@ -137,10 +137,10 @@ def frozen(obj: Any, owners: tuple[int, ...] = ()) -> Hashable:
     attributes = _attributes(obj)
     ignored = _ignored_fields(kind)
     if missing := ignored.difference(attributes):
-        names = ", ".join(sorted(missing))
-        raise AttributeError(f"{kind.__name__} has no {names}: update the tables in {__name__}")
-    fields = ((name, value) for name, value in attributes.items() if name not in ignored)
-    return (kind.__name__, *((name, frozen(value, owners)) for name, value in fields))
+        listed = ", ".join(sorted(missing))
+        raise AttributeError(f"{kind.__name__} has no {listed}: update the tables in {__name__}")
+    names = sorted(attributes.keys() - ignored)  # a copy may have got them in another order
+    return (kind.__name__, *((name, frozen(attributes[name], owners)) for name in names))
 
 
 def _contents(obj: Any) -> object:

@@ -96,7 +96,8 @@ class Search:
             told: the progress callback.
 
         Raises:
-            ValueError: the rules tell acceptors apart, or have states without end.
+            ValueError: the rules tell acceptors apart, tell a role from its copy, or have states
+                without end.
         """
         began = time.monotonic()
         bad = None
@@ -142,6 +143,7 @@ class Search:
                 return self._search(on_progress)
             level = next_level
             self.depth += bool(level)
+        moves.require_faithful_copies()
         moves.require_equal_acceptors()
         return None, ""
 

@@ -4,13 +4,14 @@ Roles are pure: the same state and input always give the same new state and mess
 therefore computed once, and the search works on integers: state ids, and message sets as bitsets.
 """
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 from enum import Enum
+from functools import cache
 from typing import Final, NamedTuple
 
 from paxos_engine.roles import messages as msg
-from paxos_engine.roles.assembly.clone import clone
+from paxos_engine.roles.assembly.clone import clone, has_mutable_additions
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules, paired_session
 from paxos_engine.roles.effects import Effects, Record, Role
 from paxos_engine.roles.leader import PaxosLeader
@@ -204,6 +205,20 @@ class RoleSteps:
             counterparts.setdefault(successor, other_successor)
         return None
 
+    def are_copies_faithful(self) -> bool:
+        """Return whether a role that is never copied does the same in each step so far."""
+        if not any(has_mutable_additions(self.role(state)) for state in range(len(self))):
+            return True  # only such values can be copied wrongly, and the check is slow
+        key_of = cache(lambda state: self._state_key(self.role(state)))
+        inputs_to: dict[int, tuple[SearchInput, ...]] = {self.start: ()}
+        for (state, item), (successor, sent) in self._steps.items():
+            inputs = (*inputs_to[state], item)
+            original, original_sent = self._play(inputs)
+            if original_sent != sent or self._state_key(original) != key_of(successor):
+                return False
+            inputs_to.setdefault(successor, inputs)
+        return True
+
     def under(self, rules: Rules) -> RoleSteps:
         """Return the same node under other rules, with no steps yet."""
         return RoleSteps(
@@ -241,14 +256,36 @@ class RoleSteps:
             return self._intern(self._restored(before.disk), before.disk), 0
         role = _copied(before.role)
         effects = self._apply_input(role, item)
+        return self._intern(role, (*before.disk, *effects.records)), self._sent_in(effects)
+
+    def _play(self, inputs: Sequence[SearchInput]) -> tuple[Role, int]:
+        """Give `inputs` to a new role; return it, and the bitset of what it sends for the last."""
+        role = self._config.make(self.name, 1)
+        disk = list(role.start(FROZEN_TIME).records)
+        sent = 0
+        for item in inputs:
+            if item is LocalEvent.CRASH:
+                role = self._restored(tuple(disk))
+                sent = 0
+                continue
+            if self._normalizes:
+                normalize(role)
+            effects = self._apply_input(role, item)
+            disk += effects.records
+            sent = self._sent_in(effects)
+        return role, sent
+
+    def _sent_in(self, effects: Effects) -> int:
         sent = 0
         for outgoing in effects.messages:
             packet = self._to_packet(outgoing.to, outgoing.message)
             if packet is not None:
                 sent |= self.packets.bit(packet)
-        return self._intern(role, (*before.disk, *effects.records)), sent
+        return sent
 
     def _apply_input(self, role: Role, item: SearchInput) -> Effects:
+        if isinstance(role, PaxosLeader):
+            role._rng.seed(0)  # noqa: SLF001 - or its jitter would depend on the order of the search
         match item:
             case Deliver(sender=sender, message=message):
                 return role.receive(Envelope("", sender, role.name, message), FROZEN_TIME)
