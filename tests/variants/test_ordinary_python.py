@@ -133,6 +133,7 @@ from dataclasses import replace
 from datetime import timedelta
 from functools import cache
 from types import MappingProxyType
+from typing import NamedTuple
 from weakref import WeakValueDictionary
 from paxos_engine import RIGHT
 import near_modes
@@ -145,6 +146,9 @@ def named(name):
 
 DURABLE, PATIENT = Policy({"sync": True}), Policy(timedelta(1))
 TABLE = {"proxy": Policy(MappingProxyType({}))}
+class Plan(NamedTuple):
+    policy: Policy
+PLAN = Plan(DURABLE)
 BY_NAME, ALIVE = {}, WeakValueDictionary()
 class Counts(Counter): ...
 COUNTS = {"A1": Counts()}
@@ -162,7 +166,7 @@ class Same(RIGHT.acceptor):
         WATCHED.append(self.heard)
 
     def constants(self, default=Policy({})):
-        nested = [*TABLE.values(), self.USUAL, default]
+        nested = [*TABLE.values(), self.USUAL, default, PLAN]
         return [DURABLE, PATIENT, *nested, named("cached"), near_modes.NEAR, LAZY]
 
     def receive(self, envelope, now):

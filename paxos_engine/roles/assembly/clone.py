@@ -164,13 +164,20 @@ class _Copier:
             if id(part) in self._memo or id(part) in seen:
                 continue
             seen.add(id(part))
-            if _cannot_change(part) or self._is_frozen_constant(part):
+            if self._is_shared(part):
                 self._memo[id(part)] = part
             elif has_only_attributes(kind):
                 self._copy_object(part)
             elif issubclass(kind, Collection | MethodType | partial):
                 waiting += gc.get_referents(part)
         return deepcopy(value, self._memo)
+
+    def _is_shared(self, obj: Any) -> bool:
+        """Return whether all copies hold the object itself."""
+        if _cannot_change(obj) or self._is_frozen_constant(obj):
+            return True
+        has_only_items = isinstance(obj, tuple) and not getattr(obj, "__dict__", None)
+        return has_only_items and all(map(self._is_shared, obj))
 
     def _is_frozen_constant(self, obj: Any) -> bool:
         """Return whether an object is frozen, and belongs to the user's code and not to a node."""
