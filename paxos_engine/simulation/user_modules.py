@@ -9,6 +9,7 @@ import io
 import operator
 import pickle
 import sys
+import threading
 from annotationlib import ForwardRef
 from collections.abc import Callable
 from concurrent.futures import Executor, Future
@@ -24,6 +25,9 @@ from paxos_engine.user_files import is_users_file
 
 OWN_PACKAGES: Final = ("paxos_engine", "paxos_tui")
 """Every worker has these, although a checkout keeps them outside of site-packages."""
+
+_RUNNING_TASK: Final = threading.Lock()
+"""Unpickling a task rewrites the user's classes, so no other thread may be running them."""
 
 
 class UserModuleExecutor(Executor):
@@ -42,14 +46,15 @@ class UserModuleExecutor(Executor):
 
 
 def _run_pickled(task: bytes) -> Any:
-    try:
-        run = pickle.loads(task)
-    except ModuleNotFoundError as error:
-        raise ModuleNotFoundError(
-            f"a worker cannot import {error.name}: install it there"
-        ) from None
-    forget_constants()  # cloudpickle keeps a class that it knows, but replaces all that it holds
-    return run()
+    with _RUNNING_TASK:
+        try:
+            run = pickle.loads(task)
+        except ModuleNotFoundError as error:
+            raise ModuleNotFoundError(
+                f"a worker cannot import {error.name}: install it there"
+            ) from None
+        forget_constants()  # cloudpickle keeps a class that it knows, but replaces what it holds
+        return run()
 
 
 def _pickle_task(task: Callable[[], object]) -> bytes:

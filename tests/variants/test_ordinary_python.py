@@ -242,7 +242,8 @@ def test_the_state_of_a_node_is_copied_even_if_a_global_holds_it_too(with_consta
 
 @pytest.mark.slow
 @needs_dev_extra("cloudpickle")
-def test_constants_stay_one_object_in_each_task_of_a_worker(with_constants):
+@pytest.mark.parametrize("threads", [1, 4])
+def test_constants_stay_one_object_in_each_task_of_a_worker(with_constants, threads):
     from paxos_engine.simulation.user_modules import _pickle_task
 
     module = sys.modules[with_constants.classes.acceptor.__module__]
@@ -252,7 +253,9 @@ def test_constants_stay_one_object_in_each_task_of_a_worker(with_constants):
     task = _pickle_task(partial(search._play_batch, with_constants, range(1)))
     worker = (
         "import sys; from paxos_engine.simulation.user_modules import _run_pickled;"
-        " task = sys.stdin.buffer.read(); _run_pickled(task); _run_pickled(task)"
+        " from concurrent.futures import ThreadPoolExecutor; tasks = [sys.stdin.buffer.read()] * 8;"
+        " sys.setswitchinterval(1e-5);"
+        f" list(ThreadPoolExecutor({threads}).map(_run_pickled, tasks))"
     )
     done = subprocess.run(
         [sys.executable, "-c", worker], input=task, capture_output=True, check=False
