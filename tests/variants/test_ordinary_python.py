@@ -11,12 +11,14 @@ from decimal import Decimal
 from fractions import Fraction
 from functools import partial
 from types import ModuleType, SimpleNamespace
+from unittest.mock import patch
 
 import pytest
 
 from paxos_engine import RIGHT, Lab
 from paxos_engine.roles.assembly.clone import clone
 from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.assembly.constants import _Holdings
 from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.simulation.exhaustive.moves import Bounds
 from paxos_engine.simulation.exhaustive.rolestate import frozen
@@ -131,7 +133,7 @@ CONSTANTS = """\
 from collections import Counter
 from dataclasses import replace
 from datetime import timedelta
-from functools import cache
+from functools import cache, cached_property
 from types import MappingProxyType
 from typing import NamedTuple
 from weakref import WeakValueDictionary
@@ -143,6 +145,25 @@ lazy from lazy_modes import LAZY, WATCHED
 @cache
 def named(name):
     return Policy([name])
+
+LATE = None
+def late_table():
+    global LATE
+    LATE = LATE or {"a": Policy([])}
+    return LATE
+
+class Settings:
+    late = None
+
+    @cached_property
+    def policy(self):
+        return Policy([])
+
+    @classmethod
+    def usual(cls):
+        cls.late = cls.late or Policy([])
+        return cls.late
+SETTINGS = Settings()
 
 DURABLE, PATIENT = Policy({"sync": True}), Policy(timedelta(1))
 TABLE = {"proxy": Policy(MappingProxyType({}))}
@@ -214,12 +235,25 @@ def test_a_frozen_constant_stays_one_object(with_constants):
         "named('late')",
         "BY_NAME.setdefault('late', Policy([]))",
         "ALIVE.setdefault('late', Policy([]))",
+        "late_table()['a']",
+        "SETTINGS.policy",
+        "Settings.usual()",
     ],
 )
 def test_a_constant_that_is_made_after_the_first_copy_stays_one_object(with_constants, lookup):
     role = clone(ProtocolConfig(rules=with_constants.classes).make("A1", 1))
     role.late = eval(lookup, vars(sys.modules[type(role).__module__]))
     assert clone(role).late is role.late
+
+
+def test_a_copy_looks_for_new_constants_once_however_much_it_copies(with_constants):
+    role = clone(ProtocolConfig(rules=with_constants.classes).make("A1", 1))
+    policy = type(role.notes)
+    role.history = [policy([]) for _ in range(20)]
+    with patch.object(_Holdings, "refresh", autospec=True) as refresh:
+        clone(role)
+    refreshed = [call.args for call in refresh.call_args_list]
+    assert len(refreshed) == len(set(refreshed)) > 0
 
 
 def test_a_constant_that_only_the_module_of_its_class_holds_stays_one_object(monkeypatch):

@@ -30,7 +30,7 @@ from paxos_engine.roles.assembly.attributes import (
     attributes_of,
     is_user_class,
 )
-from paxos_engine.roles.assembly.constants import is_held_by_code
+from paxos_engine.roles.assembly.constants import Constants
 from paxos_engine.roles.history.log import Chosen
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
@@ -86,6 +86,7 @@ class _Copier:
     def __init__(self, memo: dict[int, Any]) -> None:
         self._memo = memo
         self._owners: set[Any] = set()  # the users' classes whose attributes are copied
+        self._constants = Constants()
 
     def copy(self, obj: Any) -> Any:
         if is_immutable(type(obj)):
@@ -184,7 +185,7 @@ class _Copier:
         kind: Any = type(obj)
         if not (is_immutable(kind) and is_user_class(kind)):
             return False
-        return any(is_held_by_code(obj, code) for code in (*self._owners, kind))
+        return any(self._constants.is_held_by_code(obj, code) for code in (*self._owners, kind))
 
 
 class _AdditionCollector(_Copier):

@@ -27,16 +27,19 @@ _HOLDERS: Final = (
 
 
 class _Holdings:
-    """What the code of a class can reach. Its dicts and caches may gain more while nodes run."""
+    """What the code of a class can reach. It may gain more while nodes run."""
 
     def __init__(self, kind: type[Any]) -> None:
         self._kind = kind
         self._search()
 
     def includes(self, obj: object) -> bool:
-        if id(obj) not in self._reached and self._count_entries() != self._entry_count:
-            self._search()
         return id(obj) in self._reached
+
+    def refresh(self) -> None:
+        """Search again if a dict or a cache has grown, or a name stands for another object."""
+        if self._count_entries() != self._entry_count or self._named_ids() != self._named:
+            self._search()
 
     def _search(self) -> None:
         reached: dict[int, Any] = {}
@@ -47,21 +50,37 @@ class _Holdings:
                 reached[id(obj)] = obj
                 waiting += _parts(obj)
         self._reached = reached
-        self._dicts = [obj for obj in reached.values() if issubclass(type(obj), dict)]
+        self._keys = [dict.keys(obj) for obj in reached.values() if issubclass(type(obj), dict)]
+        self._namespaces = _namespaces_among(reached.values())
+        self._named = self._named_ids()
         self._caches = [obj for obj in reached.values() if type(obj) is _CACHE]
         self._entry_count = self._count_entries()
 
     def _count_entries(self) -> int:
         cached = sum(function.cache_info().misses for function in self._caches)
-        return cached + sum(map(dict.__len__, self._dicts))
+        return cached + sum(map(len, self._keys))
+
+    def _named_ids(self) -> list[int]:
+        """Return the ids of the globals and attributes, without numbers and texts."""
+        return list(map(id, filter(gc.is_tracked, gc.get_referents(*self._namespaces))))
 
 
 _holdings_of: Final = cache(_Holdings)
 
 
-def is_held_by_code(obj: object, kind: Any) -> bool:
-    """Return whether the code of the class `kind` can reach `obj` without a node."""
-    return _holdings_of(kind).includes(obj)
+class Constants:
+    """Tells what the code holds during one copy, in which that cannot change."""
+
+    def __init__(self) -> None:
+        self._refreshed: set[_Holdings] = set()
+
+    def is_held_by_code(self, obj: object, kind: Any) -> bool:
+        """Return whether the code of the class `kind` can reach `obj` without a node."""
+        holdings = _holdings_of(kind)
+        if not holdings.includes(obj) and holdings not in self._refreshed:
+            self._refreshed.add(holdings)
+            holdings.refresh()
+        return holdings.includes(obj)
 
 
 @cache
@@ -74,6 +93,25 @@ def forget_constants() -> None:
     """Begin anew, because the classes have got other constants. Earlier nodes no longer fit."""
     constants_token.cache_clear()
     _holdings_of.cache_clear()
+
+
+def _namespaces_among(objects: Iterable[Any]) -> list[object]:
+    """Return the dicts of the user's modules and classes, and the user's objects that they name."""
+    dicts: dict[int, Any] = {}
+    for obj in objects:
+        if type(obj) is FunctionType and _globals(obj.__globals__):
+            dicts[id(obj.__globals__)] = obj.__globals__
+        elif issubclass(type(obj), type) and is_user_class(obj):
+            [attributes] = gc.get_referents(vars(obj))  # the dict behind the proxy
+            dicts[id(attributes)] = attributes
+    named = [value for namespace in dicts.values() for value in namespace.values()]
+    instances = [value for value in named if _is_plain_instance(value)]
+    return [*dicts.values(), *instances]
+
+
+def _is_plain_instance(obj: object) -> bool:
+    kind: Any = type(obj)
+    return is_user_class(kind) and not issubclass(kind, Collection | type)
 
 
 def _parts(obj: Any) -> Iterable[object]:
