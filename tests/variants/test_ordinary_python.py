@@ -316,14 +316,17 @@ class SharesItsMemory(RIGHT.acceptor):
 
 
 class SilentIfCopied(RIGHT.acceptor):
-    """Its copies send other messages."""
+    """Its copies have the same state, but send nothing."""
 
     def __init__(self, *arguments, **options):
         super().__init__(*arguments, **options)
         self.mode = LOUD
 
     def receive(self, envelope, now):
-        return super().receive(envelope, now) if self.mode is LOUD else self.tick(now)
+        effects = super().receive(envelope, now)
+        if self.mode is not LOUD:
+            effects.messages.clear()
+        return effects
 
 
 class NeverProposesIfCopied(RIGHT.leader):

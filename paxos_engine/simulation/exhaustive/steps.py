@@ -330,7 +330,7 @@ class RoleSteps:
 
 
 def _copied(role: Role) -> Role:
-    """Clone a role, sharing its constants and its random generator, which is irrelevant here."""
+    """Clone a role, sharing its constants and its random generator, which each step seeds."""
     shared = [getattr(role, name) for name in ("_rng", "quorums", "timing") if hasattr(role, name)]
     return clone(role, shared)
 
