@@ -22,6 +22,7 @@ from paxos_engine.ladder.rows import NOW
 from paxos_engine.progress import unfinished_percent
 from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE, RuleSet
 from paxos_engine.roles.events import Skipped
+from paxos_engine.runtime.console_controls import ConsoleControls
 from paxos_engine.trace.wording import counted
 from paxos_engine.wire.pace import Pace
 from paxos_tui.activity.series import ActivitySeries
@@ -507,7 +508,7 @@ class LiveTimeline(Timeline):
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past
         if self._local_cluster is not None:
-            self.pace = self._local_cluster._parts.pace  # noqa: SLF001 - no public name
+            self.pace = ConsoleControls(self._local_cluster).pace
             self.log.pace = self.pace
 
     @property
