@@ -96,13 +96,16 @@ def serve(connection: Connection[Any, Any], status: memoryview) -> None:
             os._exit(0)
         connection.send_bytes(marshal.dumps(parts))
 
+    def send_file(path: str, text: str) -> None:
+        reply("file", os.fsencode(path), text)
+
     gc.set_threshold(50_000)
     _keep_open(connection.fileno())
     _refuse_forks(lambda: responder.is_loaded)
     kind = "answer"
     while kind == "answer":
         request = marshal.loads(connection.recv_bytes())
-        kind, *content = responder.respond(request, lambda *file: reply("file", *file))
+        kind, *content = responder.respond(request, send_file)
         try:
             reply(kind, *content)
         except ValueError as error:

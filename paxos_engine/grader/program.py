@@ -15,6 +15,7 @@ from multiprocessing import Pipe
 from pathlib import Path
 from typing import Any, Final, NamedTuple, Protocol, Self
 
+from paxos_engine.grader.environment import grading_environment
 from paxos_engine.grader.messages import CRASH, Input, Message, to_plain
 from paxos_engine.grader.source import Sources, read_source
 from paxos_engine.grader.steps import (
@@ -109,8 +110,9 @@ class Program:
                 self._start_child()
         except OSError as error:
             raise GraderError(f"cannot start a process: {error.strerror or error}") from None
+        path = os.fsencode(os.path.abspath(self.path))  # the child may have another encoding
         try:
-            self.is_log, self.has_on_nack = self._ask(source, os.path.abspath(self.path))
+            self.is_log, self.has_on_nack = self._ask(source, path)
         except _ChildEnded as ended:
             step = ended.step
             raise self._code_error(
@@ -136,7 +138,7 @@ class Program:
                 stdout=subprocess.PIPE,
                 stderr=subprocess.DEVNULL,
                 pass_fds=[theirs.fileno()],
-                env={**os.environ, "PYTHONHASHSEED": "0", "PYTHONWARNINGS": "ignore"},
+                env=grading_environment(),
                 start_new_session=True,
             )
         self._poll = select.poll()
@@ -293,7 +295,8 @@ class Program:
                 kind, *content = marshal.loads(self._connection.recv_bytes())
                 if kind != "file":
                     return self._answer_in(kind, *content)
-                self.sources.add(*content)
+                path, text = content
+                self.sources.add(os.fsdecode(path), text)
             status = self._status()
             reason = f"no return after {self._max_seconds:g} seconds"
             failure = "its process does not answer"

@@ -45,7 +45,7 @@ class Responder:
     def _answer(self, request: tuple[Any, ...], on_file: Callable[[str, str], None]) -> Any:
         if self._runner is None:
             source, path = request
-            self._runner = Runner(source, path, self._status, on_file)
+            self._runner = Runner(source, os.fsdecode(path), self._status, on_file)
             self._live_runs = LiveRuns(self._runner)
             return self._runner.is_log, self._runner.has_on_nack
         name, *arguments = request

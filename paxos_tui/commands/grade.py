@@ -150,6 +150,8 @@ def grade(
         fail("choose one of --new, --json and --lab")
     if log and exercise == "value":
         fail("choose one of --log and --exercise value")
+    # This process parses the code too, and PYTHONINTMAXSTRDIGITS changes what is a syntax error.
+    sys.set_int_max_str_digits(sys.int_info.default_max_str_digits)
     exercise = "log" if log else exercise or ""
     console = pop_console_options(more)
     path = files[0]

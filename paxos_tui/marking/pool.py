@@ -17,6 +17,7 @@ from typing import Final
 
 import msgspec
 
+from paxos_engine.grader.environment import grading_environment
 from paxos_engine.grader.source import MAX_FILE_BYTES
 from paxos_tui.marking.files import UnreadableError
 from paxos_tui.marking.mark import Mark, as_sentence
@@ -177,9 +178,10 @@ def _write(item: Item, target: Path) -> Path:
 
 
 def _environment() -> dict[str, str]:
-    """Return this process's variables, so that they also work in another folder and home."""
+    """Return a worker's variables, so that they also work in another folder and home."""
+    variables = grading_environment() | {"PYTHONUSERBASE": site.getuserbase()}
     # Numerical libraries reserve memory for a thread on each core, which would exceed the limit.
-    variables = {**os.environ, "PYTHONUSERBASE": site.getuserbase(), "OMP_NUM_THREADS": "1"}
+    variables["OMP_NUM_THREADS"] = "1"
     if search_path := variables.get("PYTHONPATH"):
         folders = [os.path.abspath(folder) for folder in search_path.split(os.pathsep)]
         variables["PYTHONPATH"] = os.pathsep.join(folders)

@@ -1,6 +1,5 @@
 """Fixtures for the tests of the grader."""
 
-import os
 import socket
 import subprocess
 import sys
@@ -9,6 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from paxos_engine.grader.environment import grading_environment
 from tests.grader import forked_children as server
 
 
@@ -21,7 +21,7 @@ def child_server() -> Iterator[socket.socket]:
             [sys.executable, "-P", server.__file__, str(theirs.fileno())],
             stderr=subprocess.DEVNULL,
             pass_fds=[theirs.fileno()],
-            env={**os.environ, "PYTHONHASHSEED": "0", "PYTHONWARNINGS": "ignore"},
+            env=grading_environment(),
         )
     with process, requests:
         yield requests

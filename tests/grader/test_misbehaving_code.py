@@ -68,8 +68,7 @@ def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
 
 
 @pytest.mark.parametrize("statement", ["breakpoint()", "import pdb; pdb.set_trace()"])
-def test_a_debugger_fails_in_its_own_line(tmp_path, monkeypatch, statement):
-    monkeypatch.delenv("PYTHONBREAKPOINT", raising=False)
+def test_a_debugger_fails_in_its_own_line(tmp_path, statement):
     advice = "a debugger has no terminal here: use print() instead"
     with loaded(tmp_path, _in_timeout(statement)) as program:
         assert _failure(program) == (line_with(program.path, "# here"), advice)

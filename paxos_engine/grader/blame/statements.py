@@ -7,6 +7,7 @@ A function's `return` writes its name.
 import ast
 import contextlib
 import re
+import warnings
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -98,7 +99,10 @@ class Statements:
         self._text = "\n".join("\n".join(lines) for _, lines in sources.files)
         for index, (_, lines) in enumerate(sources.files):
             self._offset = index * LINES_PER_FILE
-            with contextlib.suppress(SyntaxError, RecursionError):  # an import that was caught
+            with (
+                contextlib.suppress(SyntaxError, RecursionError),  # an import that was caught
+                warnings.catch_warnings(action="ignore"),
+            ):
                 self._add_children(ast.parse("\n".join(lines)), "", 0)
 
     def at(self, line: int) -> Statement:
