@@ -11,7 +11,7 @@ from paxos_engine.lab.playthrough import Playthrough
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP, ProposalNumber, Value
 from paxos_engine.simulation.cut import LabError
-from paxos_engine.trace.value_text import value_text
+from paxos_engine.trace.value_text import as_typed, value_text
 
 
 class Difference(NamedTuple):
@@ -20,6 +20,11 @@ class Difference(NamedTuple):
     instance: int
     value: str
     how: str
+
+    @property
+    def shown(self) -> str:
+        """`value`, with its commands as they are typed."""
+        return as_typed(" + ".join(map(as_typed, self.value.split(" + "))))  # a batch, or one
 
 
 @dataclass(frozen=True, slots=True)

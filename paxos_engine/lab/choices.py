@@ -16,7 +16,7 @@ from paxos_engine.scenarios.actions import PassTime
 from paxos_engine.scenarios.lab_world import MAX_WAIT, LabWorld
 from paxos_engine.scenarios.single import INSTANCE, SingleInstanceLeader
 from paxos_engine.trace.event_text import timeout_text
-from paxos_engine.trace.value_text import format_instance_range, value_text
+from paxos_engine.trace.value_text import as_typed, format_instance_range, value_text
 
 MAX_VALUE_CHARACTERS: Final = 24
 
@@ -189,7 +189,7 @@ def _reports(held: Sequence[Pending], *, single: bool) -> str:
 
 def short_value(value: Value) -> str:
     """Return a value as text, cut to a length that leaves room in a line."""
-    text = value_text(value)
+    text = value_text(as_typed(value))
     return text if len(text) <= MAX_VALUE_CHARACTERS else f"{text[: MAX_VALUE_CHARACTERS - 1]}…"
 
 

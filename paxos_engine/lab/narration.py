@@ -1,11 +1,13 @@
 """Puts the lab's moves into words, for exports, saved branches and lessons."""
 
+import shlex
 from typing import Final
 
 from paxos_engine.lab.moves import actions_of, parse_line
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.messages import KINDS
 from paxos_engine.scenarios import actions
+from paxos_engine.trace.value_text import as_typed
 from paxos_engine.trace.wording import counted, listed
 
 MAX_DESCRIBED: Final = 5
@@ -47,6 +49,8 @@ def _describe(line: str) -> str:
             return _NODE_SENTENCES[action.kind].format(listed(action.nodes))
         case actions.PassTime(seconds=None):
             return "Let everything run" if action.delivers else "Wait for the next timer"
+        case actions.Submit(value=value) if as_typed(value) != value:
+            return line.strip().replace(shlex.quote(value), f"'{as_typed(value)}'", 1)
         case actions.SwitchRules(name=name):
             rules = RuleSet(name)
             return f"Switch to {'' if rules.is_user_code else 'the '}{rules.label}"

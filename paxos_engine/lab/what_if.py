@@ -282,7 +282,7 @@ def _compare(lab: Lab, kept: _Outcome, notes: list[str]) -> WhatIf:
 def _instance_changes(kept: _Outcome, lost: _Outcome) -> Iterator[str]:
     for instance in sorted({*kept.chosen, *lost.chosen}):
         old, new = (
-            outcome.chosen[instance].value if instance in outcome.chosen else None
+            outcome.chosen[instance].shown if instance in outcome.chosen else None
             for outcome in (kept, lost)
         )
         if old != new:

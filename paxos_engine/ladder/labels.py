@@ -216,7 +216,7 @@ def _arrival(row: Row, at: int, brevity: Brevity) -> Iterator[LabelPart]:
         senders = f"from {format_nodes(message.sender for message in messages)}"
         is_optional = row.kind == "accepted" or brevity >= Brevity.COUNTS
         yield LabelPart(senders, "count", "" if is_optional else None)
-        for part in report_parts(messages, single=row.single):
+        for part in report_parts(row, messages):
             names_vote = part.short == "reports" and not row.single
             yield _optional(part) if brevity >= Brevity.COUNTS and not names_vote else part
     if not row.single and (times := sorted({round(message.t, 3) for message in messages})):

@@ -10,7 +10,7 @@ from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import NoOp, ProposalNumber
 from paxos_engine.trace.old_reports import are_compacted, is_sweep_due
 from paxos_engine.trace.reports import highest_reports
-from paxos_engine.trace.value_text import text_of, words
+from paxos_engine.trace.value_text import as_typed, text_of, words
 
 MAX_PROMISES: Final = 4_000
 """The number of promises whose reports are remembered."""
@@ -30,6 +30,7 @@ class ProposalReasons:
         self._reasons: BoundedDict[tuple[ProposalNumber, int], LabelPart] = BoundedDict(max_rows)
         self._swept_up_to = 0
         self._is_variant = False
+        self._has_store = False
 
     def copy_from(self, source: ProposalReasons) -> None:
         """Take over the state of `source`."""
@@ -37,10 +38,12 @@ class ProposalReasons:
         self._reasons = source._reasons.copy()
         self._swept_up_to = source._swept_up_to
         self._is_variant = source._is_variant
+        self._has_store = source._has_store
 
     def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
         """Note whether this is a variant or another program, which may ignore a report safely."""
         self._is_variant = bool(event.variant_file) or event.is_foreign
+        self._has_store = event.has_store
 
     def get(self, number: ProposalNumber, instance: int) -> LabelPart:
         """Return the reason for a proposal, which may be empty; its tone says if it is wrong."""
@@ -78,7 +81,7 @@ class ProposalReasons:
         acceptor, report = max(found, key=lambda reported: reported[1].number)
         why = LabelPart("a promise reported this value", "why", "as reported")
         if report.value != event.value:
-            value = text_of(words(report.value))
+            value = text_of(words(as_typed(report.value, self._has_store)))
             text = f"WRONG: {acceptor} had reported {value}"
             why = LabelPart(text, "wrong", f"WRONG: must be {value}")
             if self._is_variant:

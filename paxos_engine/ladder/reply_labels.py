@@ -19,7 +19,7 @@ from paxos_engine.ladder.rows import Row, RowMessage
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.trace.holes import merged
 from paxos_engine.trace.reports import highest_reports
-from paxos_engine.trace.value_text import text_of, words
+from paxos_engine.trace.value_text import as_typed, text_of, words
 
 NO_VOTES: Final = "no votes"
 """The short form of "nothing accepted", where that is true of all instances."""
@@ -248,7 +248,7 @@ def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterat
         yield _count_part(len(_heard(row, replies)), acceptors, brevity)
     else:
         yield from _heard_part(row, replies, acceptors, brevity)
-    for part in report_parts(replies.arrived, single=row.single, terse=brevity >= Brevity.TERSE):
+    for part in report_parts(row, replies.arrived, terse=brevity >= Brevity.TERSE):
         if part.short == NO_VOTES and is_plain and not missing and brevity <= Brevity.SHORT:
             yield part._replace(short="nothing accepted")
         elif isinstance(part, NoVotesPart) and missing:
@@ -259,7 +259,7 @@ def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterat
 
 
 def report_parts(
-    messages: Sequence[RowMessage], *, single: bool, terse: bool = False
+    row: Row, messages: Sequence[RowMessage], *, terse: bool = False
 ) -> Iterator[LabelPart]:
     """Label what the promises among `messages` report; `terse` drops a disputed instance."""
     promises = [message.body for message in messages if isinstance(message.body, Promise)]
@@ -268,7 +268,7 @@ def report_parts(
     asked = promises[0].cursor
     dropped = max(promise.compacted for promise in promises)
     start = max(asked, dropped + 1)
-    reported = _reported(messages, start, promises[0].last, single=single, terse=terse)
+    reported = _reported(row, messages, start, promises[0].last, terse=terse)
     if dropped < asked:
         yield from reported
     else:  # this matters most: the leader needs a snapshot before it may propose anything
@@ -280,7 +280,7 @@ def report_parts(
 
 
 def _reported(
-    messages: Sequence[RowMessage], start: int, last: int | None, *, single: bool, terse: bool
+    row: Row, messages: Sequence[RowMessage], start: int, last: int | None, *, terse: bool
 ) -> Iterator[LabelPart]:
     """Label the reported votes from `start` on, preferring an instance with two values."""
     reports: dict[int, dict[str, AcceptedReport]] = {}
@@ -290,9 +290,9 @@ def _reported(
             reports.setdefault(report.instance, {})[message.sender] = report
     if not reports:
         if last is None or start <= last:
-            where = "" if single else f" {format_range(start, last)}"
+            where = "" if row.single else f" {format_range(start, last)}"
             is_whole_log = start == 1 and last is None
-            short = NO_VOTES if single or is_whole_log else f"none{where}"
+            short = NO_VOTES if row.single or is_whole_log else f"none{where}"
             yield NoVotesPart(f"nothing accepted{where}", "why", short)
         return
     disputed = [at for at, by in reports.items() if len({it.value for it in by.values()}) > 1]
@@ -302,23 +302,23 @@ def _reported(
     if not disputed:
         who = "" if reporters == _senders(messages) else f"{format_nodes(reporters)} "
         yield LabelPart(f"{who}had accepted", "why", "reports")
-    if not single:
+    if not row.single:
         yield LabelPart(f"#{best.instance}", "number", "" if terse and disputed else None)
-    yield LabelPart(text_of(words(best.value)), "value")
+    yield LabelPart(text_of(words(as_typed(best.value, row.has_store))), "value")
     yield LabelPart(str(best.number), "number", "")
     if disputed:
         yield LabelPart(f"from {format_nodes(reporters)}", "number", "")
-        yield from _outranked({name: it for name, it in votes.items() if it.value != best.value})
+        yield from _outranked(row, {by: it for by, it in votes.items() if it.value != best.value})
     if len(reports) > 1:
         yield LabelPart(f"and {len(reports) - 1:,} more", "why", f"+{len(reports) - 1:,}")
 
 
-def _outranked(votes: dict[str, AcceptedReport]) -> Iterator[LabelPart]:
+def _outranked(row: Row, votes: dict[str, AcceptedReport]) -> Iterator[LabelPart]:
     """Label the highest-numbered outranked vote, with the acceptors that reported its value."""
     best = max(votes.values(), key=attrgetter("number"))
     reporters = [name for name, report in votes.items() if report.value == best.value]
     yield LabelPart("outranks", "count", "beats")
-    yield LabelPart(text_of(words(best.value)), "value")
+    yield LabelPart(text_of(words(as_typed(best.value, row.has_store))), "value")
     if all(votes[name] == best for name in reporters):
         yield LabelPart(str(best.number), "number", "")
     yield LabelPart(

@@ -10,7 +10,7 @@ from paxos_engine.ladder.rows import FaultState, Row, RowMessage
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.holes import Spans, merged
-from paxos_engine.trace.value_text import words
+from paxos_engine.trace.value_text import as_typed, words
 
 MAX_MESSAGES_PER_ROW: Final = 200
 """The maximum number of individual messages stored in a row. A burst may fill several rows."""
@@ -145,7 +145,13 @@ def _is_counted(row: Row, message: RowMessage) -> bool:
     return is_whole and row.number is not None and message.to == row.number.leader
 
 
-def start_row(message: RowMessage, fault_state: FaultState, *, names_sessions: bool = False) -> Row:
+def start_row(
+    message: RowMessage,
+    fault_state: FaultState,
+    *,
+    names_sessions: bool = False,
+    has_store: bool = False,
+) -> Row:
     """Create the row for a round that starts with `message`. It may say whose session it opens."""
     body = message.body
     row = Row(message.seq, message.t, ROW_KINDS[type(body)], fault_state, message.sender)
@@ -156,7 +162,7 @@ def start_row(message: RowMessage, fault_state: FaultState, *, names_sessions: b
         case msg.Accept(value=Command(opens_session=True) as command) if names_sessions:
             row.subject = f"session of {command.client}"
         case msg.Accept(value=value) | msg.Request(command=value):
-            row.subject = words(value)
+            row.subject = words(as_typed(value, has_store))
         case msg.Reply(result=result):
             row.subject = result
         case msg.Accepted(intervals=intervals) | msg.Decision(intervals=intervals):

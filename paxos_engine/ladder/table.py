@@ -81,6 +81,7 @@ class RowTable:
     def add(self, row: Row) -> Row:
         """Append a row, evict the oldest if there are too many, and return the new one."""
         row.single = bool(self.is_single)
+        row.has_store = self.header is not None and self.header.has_store
         row.has_adversary = self.merges_rows and (row.has_adversary or self.has_adversary)
         row.totals = copy(self.totals)
         self.totals.add_row(row.t)

@@ -11,7 +11,7 @@ from paxos_engine.roles.messages import Admit
 from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.trace.event_text import decision_text
 from paxos_engine.trace.nack_causes import NackCauses
-from paxos_engine.trace.value_text import value_text
+from paxos_engine.trace.value_text import as_typed, value_text
 from paxos_engine.trace.view.shown_results import with_shown_results
 
 
@@ -87,7 +87,7 @@ def _chosen_text(lab: Lab) -> str:
     chosen = lab.chosen()
     if not chosen:
         return "Nothing is chosen"
-    return "Chosen: " + ", ".join(f"{value} in #{instance}" for instance, value in chosen.items())
+    return "Chosen: " + ", ".join(f"{as_typed(text)} in #{at}" for at, text in chosen.items())
 
 
 def _first_difference(
@@ -109,7 +109,7 @@ def _decisions(lab: Lab, start: int, end: int) -> dict[str, list[str]]:
     nack_causes = NackCauses(entries)
     by_node: dict[str, list[str]] = {}
     for entry in entries[len(history) + start :]:
-        if text := decision_text(entry, nack_causes) or _leader_text(entry.event):
+        if text := decision_text(as_typed(entry), nack_causes) or _leader_text(entry.event):
             by_node.setdefault(entry.node, []).append(text)
     return by_node
 

@@ -68,6 +68,11 @@ class Header(Event, frozen=True):
         """Whether another program has written the trace."""
         return self.ports is None
 
+    @property
+    def has_store(self) -> bool:
+        """Whether the state machine is known to be the key-value store."""
+        return self.has_own_machine is False
+
 
 # --- messages: node is the receiver (for `sent` the sender), `message` the unique id ---------
 

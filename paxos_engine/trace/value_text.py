@@ -1,16 +1,48 @@
 """Short display text for values and instance ranges."""
 
+import ast
 import re
 from collections.abc import Sequence
-from typing import Final
+from typing import Any, Final
 
+from msgspec import Struct
+from msgspec.structs import astuple, replace
+
+from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import NOOP, Batch, Command, Value, commands_of
 from paxos_engine.trace.wording import cut_clauses
+from paxos_engine.typed_text import typed_line
 
 QUOTED_VALUE: Final = re.compile(r"""(?<![^ ])('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")(?= |$)""")
 """Matches the content of a command, as `brief` quotes it."""
 
+MAX_RETYPED: Final = 40
+"""No line has room for more commands of a batch, so the others are not worth parsing."""
+
 _COMMAND_ID: Final = r"C\d+#\d+ "
+
+_EXACT_COMMAND: Final = re.compile(rf"({_COMMAND_ID})('[a-z]+: (?:[^'\\\0\r\n]|\\['\\nt])*')")
+"""Matches a whole exact command as `brief` quotes it, unless it has an unusual escape."""
+
+
+def as_typed[T](item: T, has_store: bool = True) -> T:
+    """Return a command's text, or a value, message or event, with its commands as they are typed.
+
+    The result is only for display. Unless the machine is known to be the store, it is `item`.
+    """
+    return _retyped(item, is_command=True) if has_store else item
+
+
+def _retyped(item: Any, *, is_command: bool = False) -> Any:
+    if is_command and type(item) is str:
+        return typed_line(item) if item.endswith(")") else item
+    if type(item) is Command:
+        return replace(item, value=_retyped(item.value, is_command=True))
+    if isinstance(item, Struct | AcceptedReport):
+        return type(item)(*map(_retyped, astuple(item) if isinstance(item, Struct) else item))
+    if type(item) is tuple:
+        return (*map(_retyped, item[:MAX_RETYPED]), *item[MAX_RETYPED:])
+    return item
 
 
 def words(value: Value) -> str | bytes:
@@ -62,6 +94,13 @@ def without_ids(stored: str) -> str:
 def with_session_names(text: str) -> str:
     """Name the commands that open sessions after their clients, since their contents are equal."""
     return re.sub(r"(C\d+)#0 'open session'", r"the session of \1", text)
+
+
+def with_typed_commands(text: str, has_store: bool) -> str:
+    """Return a stored sentence of the checker, with `as_typed` applied to the commands in it."""
+    return _EXACT_COMMAND.sub(
+        lambda found: found[1] + repr(as_typed(ast.literal_eval(found[2]), has_store)), text
+    )
 
 
 def split_contents(stored: str, *, with_ids: bool = True) -> list[str]:

@@ -6,6 +6,7 @@ from typing import Final
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.trace.milestones import instance_of
+from paxos_engine.trace.value_text import with_typed_commands
 from paxos_engine.trace.view.reachability import votes_needed
 from paxos_engine.trace.violation_text import textbook_text
 from paxos_engine.why.admission import explain_step
@@ -82,6 +83,7 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             if evidence.wording.is_textbook:
                 rule = textbook.RULES.get(rule, rule)
                 text = textbook_text(violation)
+            text = with_typed_commands(text, evidence.is_typed)
             lines = because("what broke", text=text or rule)._replace(events=shown)
             return Explanation(because("rule broken", [entry], rule=rule), (lines,))
     about = instance_of(entry)

@@ -70,6 +70,7 @@ class Evidence:
         self, view: ClusterView, entries: Iterable[ev.Entry], *, has_wrong_rule: bool = False
     ) -> None:
         self.view = view
+        self.is_typed = False  # see `Wording`; programs get the stored form
         self.rules = SOME_WRONG_RULE if has_wrong_rule else RIGHT_RULES
         self._entries = list(entries)
         self.last: ev.Entry | None = self._entries[-1] if self._entries else None
@@ -160,7 +161,9 @@ class Evidence:
         is_foreign = bool(header and header.is_foreign)
         if is_foreign and not is_unsure:
             has_variant = True  # until it violates Paxos, another program has only another design
-        return Wording(self._is_textbook, is_unsure, is_user_code, has_variant, is_foreign)
+        return Wording(
+            self._is_textbook, is_unsure, is_user_code, has_variant, is_foreign, self.is_typed
+        )
 
     @cached_property
     def _shows_a_wrong_rule(self) -> bool:

@@ -5,7 +5,7 @@ from typing import Any, Final, NamedTuple
 
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.values import Batch, Command, NoOp, ProposalNumber, Value
-from paxos_engine.trace.value_text import text_of, words
+from paxos_engine.trace.value_text import as_typed, text_of, words
 from paxos_engine.trace.wording import listed
 from paxos_engine.why.sentences import IN_SHORT, breaches
 from paxos_engine.why.wording import Wording
@@ -51,7 +51,8 @@ class Reason(NamedTuple):
         return self._format(IN_SHORT[self.kind])
 
     def _format(self, template: str) -> str:
-        fields = {k: _field(k, v) for k, v in self.given.items() if k != "wording"}
+        is_typed = self.wording.is_typed
+        fields = {k: _field(k, v, is_typed) for k, v in self.given.items() if k != "wording"}
         return template.format_map(fields)
 
 
@@ -139,7 +140,9 @@ def _batch_preview(commands: Iterable[Command]) -> str:
     return shown
 
 
-def _field(name: str, given: object) -> str:
+def _field(name: str, given: object, is_typed: bool) -> str:
+    if isinstance(given, Value):
+        return value_label(as_typed(given, is_typed))
     return str(given) if name in IDENTIFIERS and isinstance(given, int) else _format_field(given)
 
 
@@ -149,8 +152,6 @@ def _format_field(value: object) -> str:
             return quoted(value)
         case ProposalNumber() | str():
             return str(value)
-        case Command() | Batch() | NoOp():
-            return value_label(value)
         case tuple() | list():
             return listed(value)
         case float():

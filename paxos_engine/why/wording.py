@@ -26,6 +26,7 @@ class Wording(NamedTuple):
         has_user_code: the nodes run the user's own Paxos, which may be right or wrong.
         has_variant: the nodes run the user's variant, which may be right or wrong, too.
         is_foreign: the trace is the log of another program.
+        is_typed: the store's commands read as they are typed, and not as they are stored.
     """
 
     is_textbook: bool = False
@@ -33,6 +34,7 @@ class Wording(NamedTuple):
     has_user_code: bool = False
     has_variant: bool = False
     is_foreign: bool = False
+    is_typed: bool = False
 
     def template(self, kind: str) -> str:
         """Return the template of a kind of sentence."""

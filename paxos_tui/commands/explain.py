@@ -56,7 +56,7 @@ def explain(files: tuple[Path, ...], word: str | None, as_json: bool, **asked: A
     if not files:
         raise click.ClickException("which recording? give a FILE; --record makes one")
     try:
-        answer = answer_from(files, question_of(**asked))
+        answer = answer_from(files, question_of(**asked), is_typed=not as_json)
     except TraceFormatError as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:

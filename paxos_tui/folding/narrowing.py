@@ -9,7 +9,7 @@ from paxos_engine.ladder.rows import Row, RowMessage, VoteTally
 from paxos_engine.roles.messages import Replies, Reply, Request, Requests
 from paxos_engine.roles.values import Command, Value, commands_of
 from paxos_engine.trace.holes import Spans, merged
-from paxos_engine.trace.value_text import text_of, words
+from paxos_engine.trace.value_text import as_typed, text_of, words
 from paxos_tui.folding.importance import PHASE_ONE, is_classic_phase_one
 from paxos_tui.folding.notable_commands import CommandKey, NotableCommands, NotableProposal
 
@@ -81,7 +81,7 @@ def _narrow_request(row: Row, wanted: Container[CommandKey]) -> Row | None:
     return replace(
         row,
         messages=messages,
-        subject=_subject(*found.values()),
+        subject=_subject(row, *found.values()),
         count=len(found),
         only_commands=frozenset(map(CommandKey.of, found.values())),
     )
@@ -99,7 +99,7 @@ def _narrow_to_proposals(row: Row, proposals: list[NotableProposal]) -> Row | No
         row,
         messages=messages or row.messages,  # a full row keeps only its first messages
         instances=instances,
-        subject=_subject(*(proposal.value for proposal in proposals)),
+        subject=_subject(row, *(proposal.value for proposal in proposals)),
         count=len(proposals),
         choices=[(vote, instance) for vote, instance in row.choices if instance in wanted],
         tallies=_tallies_of(row, wanted),
@@ -143,8 +143,8 @@ def _narrow_reply(row: Row, wanted: Container[CommandKey]) -> Row | None:
     )
 
 
-def _subject(*values: Value) -> str:
-    return ", ".join(text_of(words(value)) for value in values)
+def _subject(row: Row, *values: Value) -> str:
+    return ", ".join(text_of(words(as_typed(value, row.has_store))) for value in values)
 
 
 def _concerns(message: RowMessage, instances: Spans) -> bool:

@@ -8,6 +8,7 @@ from typing import Final
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles.events import BecamePrimary
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.value_text import as_typed
 from paxos_tui.folding.fold import Contents
 from paxos_tui.folding.importance import INDEXED_IMPORTANCES, Importance, is_election_message
 from paxos_tui.folding.lines import Line, row_at
@@ -126,7 +127,7 @@ class Outline:
     def contents(self, span: range) -> Contents:
         """Return what a fold says about the typed commands and the takeovers in `span`."""
         commands = [
-            command
+            as_typed(command, self.lines[at].row.has_store)
             for at in self.positions(Importance.COMMAND, span)
             for command in self.lines[at].requests
             if self.requests[CommandKey.of(command)] == at

@@ -75,7 +75,8 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
     if height == 1:
         return [_heading_with_gaps(view, gaps, width, key)]
     note = _note(view, view.open_gap_count, key, lists_all=len(gaps) < height)
-    return [pane_heading(TITLE, width, note), *_rows(_by_time(gaps[: height - 1]), width - 1)]
+    listed = [view.as_typed(gap) for gap in _by_time(gaps[: height - 1])]
+    return [pane_heading(TITLE, width, note), *_rows(listed, width - 1)]
 
 
 def _heading_with_gaps(
@@ -83,6 +84,7 @@ def _heading_with_gaps(
 ) -> list[Part]:
     """Return a heading with as many of the first gaps as fit, and at least a part of one."""
     gaps = _without_repeats(all_gaps[:width])  # no more can fit, and wording them takes time
+    gaps = [view.as_typed(gap) for gap in gaps]
     # "filled" counts each leader's gap, so it says "in all" if an entry may stand for several.
     hides_filled = len(gaps) < len(all_gaps) and view.filled_gap_count > 0
     open_count = view.open_gap_count

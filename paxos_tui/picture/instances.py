@@ -207,16 +207,18 @@ def _label(
     if len(view.chosen_values(instance)) > 1:
         number, value = view.chosen_values(instance)[which]
         remark = f"chosen under {number}"
-        return _value_with_remark(value_label(value, rivals), "fault", remark, "fault", width)
+        text: str = value_label(view.as_typed(value), rivals)
+        return _value_with_remark(text, "fault", remark, "fault", width)
     if value is None:
         text, remark = _open_label(view, instance, width)
         return _value_with_remark(text, "accepted", remark, "gap", width)
+    text = value_label(view.as_typed(value), rivals)
     if isinstance(value, Command) and value in view.done_before(instance):
-        return _skipped_label(value_label(value, rivals), DUPLICATE_REMARKS, width)
+        return _skipped_label(text, DUPLICATE_REMARKS, width)
     if early := view.chosen_early(instance):
         count = "" if isinstance(value, Command) else f"{len(early):,} "
         remarks = [count + remark for remark in EARLY_REMARKS]
-        return _skipped_label(value_label(value, rivals), remarks, width)
+        return _skipped_label(text, remarks, width)
     under = view.chosen_number(instance)
     if not view.known_by(instance) and not view.is_incomplete(instance):
         remark = "chosen, but no leader knows"
@@ -227,7 +229,7 @@ def _label(
         remark = f"re-proposed by {found}"
     elif under is not None and isinstance(value, NoOp):
         remark = "fills a gap"
-    return _value_with_remark(value_label(value, rivals), "strong", remark, paint, width)
+    return _value_with_remark(text, "strong", remark, paint, width)
 
 
 def _open_label(view: ClusterView, instance: int, width: int) -> tuple[str, str]:
@@ -250,7 +252,7 @@ def _open_label(view: ClusterView, instance: int, width: int) -> tuple[str, str]
 
 
 def _candidate_text(view: ClusterView, instance: int) -> Quoted:
-    candidate = view.candidate(instance)
+    candidate = view.as_typed(view.candidate(instance))
     if candidate is None:
         return Quoted("")
     return Quoted(f"{value_label(candidate, rival_values(view, instance))}?")

@@ -173,8 +173,8 @@ def _add_value(
     ):
         rivals = rival_values(view, tracker.instance)
         paint = "chosen" if has_learned else "accepted"
-        line.cells[node.name] = _value_cell(cell.value, rivals, paint)
-        text = value_label(cell.value, rivals, MAX_VALUE_WIDTH)
+        line.cells[node.name] = _value_cell(view.as_typed(cell.value), rivals, paint)
+        text = value_label(view.as_typed(cell.value), rivals, MAX_VALUE_WIDTH)
         note = f"{'learned' if has_learned else 'proposes'} {text}"
     elif single:
         wanted = VALUES[view.leaders.index(node)]
@@ -201,7 +201,7 @@ def _add_acceptor(
         paint = "chosen" if is_chosen else "accepted"
         lines["accepted"].cells[name] = _number(state.accepted, paint)
         rivals = rival_values(view, state.instance)
-        lines["value"].cells[name] = _value_cell(state.value, rivals, paint)
+        lines["value"].cells[name] = _value_cell(view.as_typed(state.value), rivals, paint)
     else:
         is_known = is_exact or state.instance <= view.nodes[name].floor
         missing = Part("compacted", "dim") if is_known else UNKNOWN

@@ -10,7 +10,7 @@ from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.ladder.short_labels import short_labels
 from paxos_engine.roles.messages import Accept, Accepts, Request, Requests
 from paxos_engine.roles.values import Value
-from paxos_engine.trace.value_text import text_of, words
+from paxos_engine.trace.value_text import as_typed, text_of, words
 from paxos_tui.folding.fold import Fold
 from paxos_tui.picture.folds import fold_wordings
 
@@ -102,4 +102,4 @@ def _values_in(row: Row) -> list[str]:
             values[body.value] = None
         elif isinstance(body, Accepts):
             values.update(dict.fromkeys(body.values))
-    return [text_of(words(value)) for value in values]
+    return [text_of(words(as_typed(value, row.has_store))) for value in values]

@@ -49,7 +49,7 @@ def stretch_row(
     if len(instances) == 1 and stretch.first in view.matrix.coverage.disputed:
         label = [Part("two values are chosen", "fault")]
     elif value is not None:
-        label = [Part(value_label(value, ()), "strong")]
+        label = [Part(value_label(view.as_typed(value), ()), "strong")]
     else:
         label = _label(view, stretch, width)
     return [*canvas.parts(), Part(prefix, "dim"), *clipped(label, width)]

@@ -8,10 +8,10 @@ from paxos_tui.text import Quoted, visible
 
 
 def rival_values(view: ClusterView, instance: int) -> list[Value]:
-    """Return the values that nodes hold for `instance`, and those that were chosen for it."""
+    """Return the values that nodes hold for `instance`, and the chosen ones, as they are shown."""
     held = (view.cell(node.name, instance).value for node in (*view.leaders, *view.acceptors))
     chosen = (value for _, value in view.chosen_values(instance))
-    return [value for value in (*held, *chosen) if value is not None]
+    return [view.as_typed(value) for value in (*held, *chosen) if value is not None]
 
 
 def owner_label(value: Value, rivals: Iterable[Value]) -> str:

@@ -34,7 +34,7 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.new_disks.disks import describe_table
 from paxos_engine.trace.holes import merged
-from paxos_engine.trace.value_text import format_values, text_of, words
+from paxos_engine.trace.value_text import as_typed, format_values, text_of, words
 from paxos_engine.trace.view.shown_results import ShownResults
 
 MAX_SEARCH_CHARS: Final = 300
@@ -57,6 +57,7 @@ class LogLine:
     outcome: str = ""  # the name of the event that `fate` describes
     short_delays: str = ""  # `delays`, abbreviated
     failure: str = ""  # `fate` without the delays, if the message was lost or refused
+    has_store: bool = False  # whether the state machine is known to be the key-value store
 
     def copy(self) -> LogLine:
         """Return an independent copy."""
@@ -118,10 +119,15 @@ class LogLine:
                 return ""
 
     @property
+    def shown_value(self) -> str | bytes:
+        """`value`, with its commands as they are typed."""
+        return replace(self, body=as_typed(self.body, self.has_store)).value
+
+    @property
     def text(self) -> str:
         """The lowercase text that filters search; long values are truncated."""
         if not self.cached:
-            words = text_of(self.value[:MAX_SEARCH_CHARS])
+            words = text_of(self.shown_value[:MAX_SEARCH_CHARS])
             about = f"{self.kind} {self.instance} {self.number} {words}"
             self.cached = f"{self.from_} -> {self.to} {about} ".lower()
         return self.cached + self.fate
@@ -188,7 +194,9 @@ class MessageLog:
         if isinstance(event.body, Heartbeat | HeartbeatReply):
             return
         body = self.results.reword(event.body)
-        line = LogLine(seq, t, event.message, node, event.to, body)
+        line = LogLine(
+            seq, t, event.message, node, event.to, body, has_store=self.results.has_store
+        )
         self.lines.append(line)
         self._by_id[event.message] = line
         if len(self.lines) > self._max_lines:

@@ -22,26 +22,26 @@ class ShownResults:
     """
 
     def __init__(self) -> None:
-        self._has_store = False
+        self.has_store = False
         self._ordered: defaultdict[str, InstanceBitmap] = defaultdict(InstanceBitmap)  # by client
 
     def copy_from(self, source: ShownResults) -> None:
         """Take over the state of `source`."""
-        self._has_store = source._has_store
+        self.has_store = source.has_store
         self._ordered.update((client, known.copy()) for client, known in source._ordered.items())
 
     def observe(self, entry: ev.Entry, event: ev.Header | ev.Submitted | ev.Applied) -> None:
         """Note the machine or a command. A trace may begin after the submission."""
         if isinstance(event, ev.Header):
-            self._has_store = event.has_own_machine is False
+            self.has_store = event.has_store
             return
         command = event.command
-        if self._has_store and command and shown_result(command.value, OK.result) == ORDERED:
+        if self.has_store and command and shown_result(command.value, OK.result) == ORDERED:
             self._ordered[command.client].add(command.sequence)
 
     def reword[T: ev.Event | Message](self, item: T) -> T:
         """Return an event or a message with the results that the program gets."""
-        if type(item) not in _WITH_RESULTS or not self._has_store:
+        if type(item) not in _WITH_RESULTS or not self.has_store:
             return item
         match item:
             case Reply() | ev.Answered() if item.result == OK.result:

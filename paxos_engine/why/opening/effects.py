@@ -8,6 +8,7 @@ from paxos_engine.ladder.rounds import instances_of, requested_keys
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ProposalNumber, commands_of
+from paxos_engine.trace.value_text import as_typed
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.journeys import Journey
 from paxos_engine.why.opening.contents import replies_in
@@ -90,7 +91,7 @@ def _describe(evidence: Evidence, entries: Sequence[ev.Entry]) -> tuple[str, dic
     first = entries[0]
     match first.event:
         case ev.AcceptedValue() | ev.Proposed() | ev.Learned():
-            return _ON_VALUES[type(first.event)], _value_fields(entries)
+            return _ON_VALUES[type(first.event)], _value_fields(evidence, entries)
         case ev.Promised(number):
             return "then promised", {"number": number}
         case ev.Rejected(_, number, promised):
@@ -110,7 +111,7 @@ def _describe(evidence: Evidence, entries: Sequence[ev.Entry]) -> tuple[str, dic
     return "then answered", {"answers": "this answer" if len(entries) == 1 else "these answers"}
 
 
-def _value_fields(entries: Sequence[ev.Entry]) -> dict[str, Any]:
+def _value_fields(evidence: Evidence, entries: Sequence[ev.Entry]) -> dict[str, Any]:
     events = [
         entry.event
         for entry in entries
@@ -118,7 +119,7 @@ def _value_fields(entries: Sequence[ev.Entry]) -> dict[str, Any]:
     ]
     events.sort(key=lambda event: event.instance)
     return {
-        "values": values_text(event.value for event in events),
+        "values": values_text(as_typed(event.value, evidence.is_typed) for event in events),
         "instances": instances_text((event.instance, event.instance) for event in events),
         "are": "is" if len({event.value for event in events}) == 1 else "are",
     }

@@ -7,6 +7,7 @@ from paxos_engine.ladder.rows import Row
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.milestones import DOWN_OR_UP
+from paxos_engine.trace.value_text import as_typed
 from paxos_engine.trace.wording import listed
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.opening.phrases import MAX_LISTED, instances_text, range_text, reports_text
@@ -40,7 +41,7 @@ def open_with_merged_row(evidence: Evidence, row: Row, entry: ev.Entry) -> Reaso
 
 
 def _statement(evidence: Evidence, entry: ev.Entry) -> Reason:
-    event = evidence.view.messages.results.reword(entry.event)
+    event = as_typed(evidence.view.messages.results.reword(entry.event), evidence.is_typed)
     kind = "event"
     fields = {name: getattr(event, name, None) for name in ("instance", "number", "value")}
     match event:

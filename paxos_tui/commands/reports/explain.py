@@ -126,12 +126,13 @@ def parse_command(text: str) -> tuple[str, int]:
     return found["other"] or _normalise_name(found["ours"]), int(found["sequence"])
 
 
-def answer_from(paths: Sequence[Path], question: Question) -> Answer:
+def answer_from(paths: Sequence[Path], question: Question, *, is_typed: bool = False) -> Answer:
     """Read a recording and explain the subject of `question`.
 
     Args:
         paths: the recording, or one file for each process.
         question: the subject to explain.
+        is_typed: whether the store's commands read as they are typed, and not as they are stored.
 
     Raises:
         ClickException: the node or event is not in the recording.
@@ -163,7 +164,9 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
     if recording.damage:
         view.matrix.complete_from = NO_INSTANCE
     has_wrong_rule = bool(is_wrong or checker.violations or checker.departures.by_rule)
-    found = _explain(Evidence(view, entries, has_wrong_rule=has_wrong_rule), entries, question)
+    evidence = Evidence(view, entries, has_wrong_rule=has_wrong_rule)
+    evidence.is_typed = is_typed and recording.header.has_store
+    found = _explain(evidence, entries, question)
     is_doubtful = bool(checker.format_error or checker.unordered) and not checker.violations
     if is_doubtful and any(reason.kind in breaches.SENTENCES for reason in found.lines):
         found = Explanation(because("blame unseen"))

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from rich.cells import cell_len
 from textual import events
 
+from paxos_engine.trace.value_text import as_typed
 from paxos_engine.trace.view.shown_results import ShownResults
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.do import Do
@@ -119,7 +120,9 @@ def _lines(choices: ChoiceList, columns: Columns, results: ShownResults) -> Iter
             is_alike = all(
                 message.envelope.message == envelope.message for message in choice.messages
             )
-            text = choice.text if is_alike else results.reword(envelope.message).describe()
+            text = (
+                choice.text if is_alike else as_typed(results.reword(envelope.message)).describe()
+            )
             parts += _label(text, tag, parts, columns)
             yield _Line(row, parts, [(0, columns.width, at)], at == selected)
 

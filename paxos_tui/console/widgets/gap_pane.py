@@ -71,7 +71,8 @@ class GapPane(LineTable):
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one gap."""
-        gap = self._gaps[-1 - number]
+        assert self.view is not None
+        gap = self.view.as_typed(self._gaps[-1 - number])
         paint = "gap" if gap.outcome == "open" else "dim" if gap.outcome == "no-op" else "chosen"
         cause = cause_words(gap)
         parts = [

@@ -5,6 +5,7 @@ from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from paxos_engine import Batch, Cell, CellState, ClusterView, Command, Value
+from paxos_engine.trace.value_text import as_typed
 from paxos_tui.picture.instances import NOT_SEEN, cell_glyph
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.text import counted, visible
@@ -33,6 +34,7 @@ class InstanceFacts(NamedTuple):
         holders: the state of every node.
         duplicates: duplicate command -> the instance that applied it, or 0 if unknown.
         early: the commands that were skipped, because earlier ones were missing.
+        has_store: whether the state machine is known to be the key-value store.
     """
 
     state: str
@@ -41,6 +43,7 @@ class InstanceFacts(NamedTuple):
     holders: tuple[Holder, ...] = ()
     duplicates: Mapping[Command, int] = _NONE
     early: Collection[Command] = ()
+    has_store: bool = False
 
 
 def facts_of(view: ClusterView, instance: int, glyphs: Glyphs = GLYPHS) -> InstanceFacts:
@@ -73,6 +76,7 @@ def facts_of(view: ClusterView, instance: int, glyphs: Glyphs = GLYPHS) -> Insta
         holders,
         dict(view.done_before(instance)),
         frozenset(view.chosen_early(instance)),
+        view.messages.results.has_store,
     )
 
 
@@ -125,7 +129,7 @@ def _value_lines(value: Value, count: int, facts: InstanceFacts) -> Iterator[Par
     leads = count == 1 and has_votes
     status = "chosen" if chosen else "highest vote" if leads else "not chosen"
     yield from _heading(f"value{name}, {status}", _kind(value))
-    for line in lines_of(value, facts.duplicates, facts.early):
+    for line in lines_of(value, facts.duplicates, facts.early, facts.has_store):
         yield Part(f"  {line}\n", "chosen" if chosen else "accepted")
 
 
@@ -151,7 +155,10 @@ def _kind(value: Value) -> str:
 
 
 def lines_of(
-    value: Value, duplicates: Mapping[Command, int] = _NONE, early: Collection[Command] = ()
+    value: Value,
+    duplicates: Mapping[Command, int] = _NONE,
+    early: Collection[Command] = (),
+    has_store: bool = False,
 ) -> Iterator[str]:
     """Yield one line per command in `value`: client, sequence number and full operation.
 
@@ -159,13 +166,13 @@ def lines_of(
         value: a chosen or proposed value.
         duplicates: see `InstanceFacts`.
         early: likewise.
+        has_store: likewise.
     """
     commands = value.commands if isinstance(value, Batch) else (value,)
     for command in commands:
         if isinstance(command, Command):
-            operation = (
-                "opens a session" if command.opens_session else visible(command.value, full=True)
-            )
+            text = as_typed(command.value, has_store)
+            operation = "opens a session" if command.opens_session else visible(text, full=True)
             done = duplicates.get(command)
             where = f"instance {done}" if done else "an earlier instance"
             no_effect = "" if done is None else f"  (no effect: already applied in {where})"

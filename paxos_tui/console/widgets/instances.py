@@ -439,7 +439,7 @@ class NodeTable(InstanceTable):
         remark = "  not synced" if is_unsynced else ""
         free = max(1, width - 33 - len(remark))
         is_older = cell.state is CellState.UNSEEN and instance <= self.view.before_trace
-        text = NOT_SEEN if is_older else value_text(cell.value, free)
+        text = NOT_SEEN if is_older else value_text(self.view.as_typed(cell.value), free)
         return [
             name,
             column(f"{glyph} {cell.state.value}", 11, paint),

@@ -152,6 +152,6 @@ def _describe(branch: Branch) -> Iterator[list[Part]]:
     for difference in branch.differences:
         yield [
             Part(f"    #{difference.instance}  "),
-            Part(visible(difference.value, 24) if difference.value else "-", "chosen"),
+            Part(visible(difference.shown, 24) if difference.value else "-", "chosen"),
             Part(f"  {difference.how}", "dim"),
         ]

@@ -44,7 +44,8 @@ class Progress(Line):
         free = width - width_of([*head, Part(foot)])
         bar = progress_bar(timeline.position, timeline.count, min(MAX_BAR, free - EVENT_WIDTH))
         messages = timeline.view.messages
-        forms = short_forms(messages.results.reword(entry.event), messages.body_of)
+        event = timeline.view.as_typed(messages.results.reword(entry.event))
+        forms = short_forms(event, messages.body_of)
         texts = [f"{entry.node} {form}" for form in reversed(forms)]
         event_text = next((it for it in texts if cell_len(it) <= free - width_of(bar)), texts[0])
         self.set_parts([*head, *bar, Part(foot, "plain"), Part(visible(event_text), "dim")])

@@ -92,7 +92,7 @@ class SingleMessagesPane(LineTable):
             column(SHORT_KINDS.get(line.kind, line.kind), 9),
             column(line.instance, _slot_width(width)),
             column(line.number, 6),
-            column(visible(line.value, size), size, "chosen"),
+            column(visible(line.shown_value, size), size, "chosen"),
         ]
         parts = _shown_columns(parts, width)
         free = remaining_width(parts, width)

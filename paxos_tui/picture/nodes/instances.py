@@ -175,7 +175,7 @@ def _run_parts(
     if run.holding is Holding.VOTED and run.number is not None:
         parts += [number_part(run.number), Part("  ")]
     value = own_value(view, node, run) if run.size == 1 else None
-    what = _count(node, run) if value is None else Part(visible(words(value)))
+    what = _count(node, run) if value is None else Part(visible(words(view.as_typed(value))))
     free = width - width_of(parts)
     needed = cell_len(what.text) if value is None else min(cell_len(what.text), MIN_VALUE_WIDTH)
     remarks = _remarks(view, run, glyphs)

@@ -80,7 +80,7 @@ def _line(
         names = "all"
     arrow = Part(f" {SENT if newest.is_sent else RECEIVED} ")
     sender = node.name if newest.is_sent else newest.peer
-    what = _describe(newest.body, sender, _shared_instances(round_))
+    what = _describe(view.as_typed(newest.body), sender, _shared_instances(round_))
     is_routine = not (is_again or isinstance(newest.body, msg.Nack))
     content = Part(f"{what} again" if is_again else what, "dim" if is_routine else "plain")
     ends = f"{'to' if newest.is_sent else 'from'} {names}"

@@ -167,7 +167,7 @@ async def test_a_line_end_is_no_part_of_a_value_and_pasted_lines_are_commands_ea
         await console.wait_for_question("a comment would be stored too: remove it, or put")
         await console.close()
         console.press_at_once('sset "my key" ""\r')
-        await console.wait_for_status('set: "my key" "" (6,0) -> ok')
+        await console.wait_for_status('set "my key" "" -> ok')
         console.press_at_once("s")
         console.app.post_message(events.Paste("get a\nset a 1 # one\nset b 2 # two"))
         console.press_at_once("\r")
@@ -181,7 +181,7 @@ async def test_the_lab_refuses_a_comment_and_takes_spaces_in_quotes() -> None:
         await console.wait_for_question("a comment would be stored too")
         await console.close()
         console.press_at_once('sset "a b" ""\r')
-        await console.wait_for_text('set: "a b"')
+        await console.wait_for_text('set "a b" ""')
 
 
 @pytest.mark.slow
@@ -211,11 +211,11 @@ async def test_a_prompt_keeps_what_was_typed_and_recalls_what_was_submitted():
 async def test_commands_in_the_exact_form_are_shown_unescaped_and_their_keys_are_listed() -> None:
     async with open_console((80, 24)) as console:
         await console.submit("set n (none)")
-        await console.wait_for_status('set: "n" "(none)" (1,6) -> ok')
+        await console.wait_for_status("set n (none) -> ok")
         store = Store(console.cluster)
         store.set("", "no key")
         store.set("my key", ' "é"\n')
-        await console.wait_for_text('set: "my key" " "é"\u240a"')
+        await console.wait_for_text('set "my key" \' "é"\u240a\'')
         await console.press("l", "s")
         await console.wait_for_text("leader or key")
         assert [row.split(None, 1) for row in console.rows("state")[-3:]] == [
