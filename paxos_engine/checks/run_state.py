@@ -6,6 +6,7 @@ from typing import Any, Final, NamedTuple
 
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.events import (
+    BY_USER,
     Delivered,
     Duplicated,
     Entry,
@@ -27,7 +28,7 @@ class NetworkState:
 
     faults: dict[str, Any] = field(default_factory=dict)
     written_off: tuple[str, ...] = ()
-    last_accept: int = 0  # the `seq` at which the latest accept was sent
+    last_accept: int = 0  # the `seq` at which the latest accept was sent; 0 after a user's loss
     _sent: dict[str, Entry] = field(default_factory=dict)
     _extra_copies: dict[str, int] = field(default_factory=dict)
 
@@ -59,12 +60,10 @@ class NetworkState:
                     self.last_accept = entry.seq
                 if len(sent) > MAX_IN_FLIGHT:
                     self._drop_older_half()
+            elif kind is Delivered and not copies:
+                sent.pop(event.message, None)
             elif kind is Delivered or kind is Lost:
-                extra = copies.pop(event.message, 0)
-                if not extra:
-                    sent.pop(event.message, None)
-                elif extra > 1:
-                    copies[event.message] = extra - 1
+                self._end_copy(event)
             elif kind is Duplicated:
                 if event.message in sent:
                     copies[event.message] = copies.get(event.message, 0) + 1
@@ -72,6 +71,15 @@ class NetworkState:
                 self.written_off = event.leaders
             else:
                 self.faults = event.faults if kind is Header else event.plan
+
+    def _end_copy(self, event: Delivered | Lost) -> None:
+        if isinstance(event, Lost) and event.reason == BY_USER:
+            self.last_accept = 0  # a lab that went back there would undo the loss
+        extra = self._extra_copies.pop(event.message, 0)
+        if not extra:
+            self._sent.pop(event.message, None)
+        elif extra > 1:
+            self._extra_copies[event.message] = extra - 1
 
     def _drop_older_half(self) -> None:
         for message_id in list(self._sent)[: MAX_IN_FLIGHT // 2]:

@@ -10,7 +10,16 @@ from paxos_engine.journal.input_queue import NodeCheckpoint
 from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.node.inputs import MISSED, Input, Order, Turn
 from paxos_engine.roles.effects import Role
-from paxos_engine.roles.events import Delayed, Duplicated, Entry, Event, Lost, Skipped, ValueChosen
+from paxos_engine.roles.events import (
+    BY_USER,
+    Delayed,
+    Duplicated,
+    Entry,
+    Event,
+    Lost,
+    Skipped,
+    ValueChosen,
+)
 
 type InputPosition = tuple[int, int]
 """A block's number, and how many of one node's inputs in that block lie before the position."""
@@ -66,6 +75,7 @@ class JournalReplay:
         self._events: list[deque[Event]] = [deque() for _ in start]
         self._stamps: deque[tuple[int, Stamps]] = deque()  # each with its block
         self._block = self._next_block  # of the last entry
+        self._after_user_loss = -1
         self._entries = self._replay(self.seq + 1)
 
     def __iter__(self) -> Iterator[Entry]:
@@ -119,7 +129,7 @@ class JournalReplay:
                 stops = self.stop_at is not None and seq > self.stop_at and self.is_between_turns
                 if index == VERBATIM:
                     node, event = decode_verbatim(next(verbatim))
-                    if stops and not isinstance(event, _TRAILING):
+                    if not self._trails(seq, event) and stops:
                         return
                     if isinstance(event, Skipped):
                         raise Hole(f"events from {seq:,} on are missing")
@@ -139,6 +149,14 @@ class JournalReplay:
                     self.seq = seq
                     self.now = t
                     yield Entry(seq, t, node, event)
+
+    def _trails(self, seq: int, event: Event) -> bool:
+        """Return whether a stored event ends a turn. What one key loses is a step of its own."""
+        if isinstance(event, Lost) and event.reason == BY_USER:
+            is_same_key = seq == self._after_user_loss
+            self._after_user_loss = seq + 1
+            return is_same_key
+        return isinstance(event, _TRAILING)
 
     def _all_stamps(self) -> Iterator[Stamps]:
         while self._stamps or self._load_block():

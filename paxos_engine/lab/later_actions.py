@@ -55,6 +55,7 @@ class LaterActions:
         self._actions: list[tuple[float, str | _Submission]] = []
         self._first_asked: dict[tuple[str, int], str] = {}  # (client, sequence) -> leader
         self._commands = 0
+        self._has_user_losses = False
         self._impossible: dict[int, str] = {}  # position in `_actions` -> reason
         self._limit = self._read(entries, lab.now + MAX_SECONDS, progress)
 
@@ -83,6 +84,8 @@ class LaterActions:
         ]
         if self._is_scripted:
             notes.append("The scenario no longer holds, drops or delays any message.")
+        if self._has_user_losses:
+            notes.append("The messages that the user lost later on are not lost again.")
         if self._limit:
             notes.append(f"The rest of the run is left out: {self._limit}.")
         if self._impossible:
@@ -108,6 +111,8 @@ class LaterActions:
                     self._actions.append((entry.t, submission))
                 case ev.Sent(to=leader, body=Request(command)) if self._is_scripted:
                     self._first_asked.setdefault((entry.node, command.sequence), leader)
+                case ev.Lost(reason=ev.BY_USER):
+                    self._has_user_losses = True
                 case _:
                     move = "\n".join(self._actions_for(entry.node, entry.event))
                     is_repeat = move.startswith("give-up") and self._last_action() == move
@@ -142,6 +147,8 @@ class LaterActions:
                 yield f"give-up {node}"
             case ev.Prepared(reason="on demand"):
                 yield f"fill-gaps {node}"
+            case ev.Suspected(reason=ev.BY_USER):
+                yield f"claim {node}"
             case ev.Sent(body=PreVote()):
                 self._suspecting.add(node)
             case ev.Prepared(reason="takeover"):

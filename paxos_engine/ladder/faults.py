@@ -88,8 +88,7 @@ class FaultRows:
         if self._table.header is None:
             return
         nodes = (*self._table.header.leaders, *self._table.header.acceptors)
-        last = self._table.last
-        if last is not None and last.what == "network" and entry.t < last.t + FAULT_MERGE_SECONDS:
+        if self._shares_last_row(entry):
             self._table.remove_last()  # simultaneous changes share one row
         else:
             self._plan_before = self._plan
@@ -103,6 +102,11 @@ class FaultRows:
         if text := describe_change(self._plan_before, self._plan, nodes, split="network splits  "):
             short = describe_change(self._plan_before, self._plan, nodes, split="split: ")
             self._table.add_event_row(entry, "network", subject=text, short=short)
+
+    def on_lost(self, entry: ev.Entry, event: ev.Lost) -> None:
+        """Add one row for all the messages that the user loses with one key."""
+        if event.reason == ev.BY_USER and not self._shares_last_row(entry):
+            self._table.add_event_row(entry, "network", subject="the user loses all in flight")
 
     def on_primary(self, entry: ev.Entry, event: ev.BecamePrimary) -> None:
         """Note the primary: with flexible quorums, it decides which side of a split can work."""
@@ -120,6 +124,13 @@ class FaultRows:
         self._update_fault_state(down=frozenset())  # recoveries may be among them
         self._table.add_event_row(entry, "missing", count=event.count, why=event.reason)
         self._table.totals.skips += 1
+
+    def _shares_last_row(self, entry: ev.Entry) -> bool:
+        """Return whether the newest row is for the same kind of event, a moment ago."""
+        last = self._table.last
+        if last is None or last.event is not type(entry.event):
+            return False
+        return entry.t < last.t + FAULT_MERGE_SECONDS
 
     def _update_cut_off(self) -> None:
         if header := self._table.header:

@@ -51,7 +51,9 @@ class LeaderRows:
         heard = self._last_heartbeat.get(entry.node)
         why = "it hears no other leader" if entry.node in self._led else "there was no primary yet"
         duration = ""
-        if heard is not None:
+        if event.reason == ev.BY_USER:
+            why = "user's order"
+        elif heard is not None:
             silent = entry.t - heard[0]
             why = f"no heartbeat from {heard[1]}"
             duration = f" for {silent:.1f} s"

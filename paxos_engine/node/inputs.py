@@ -23,6 +23,7 @@ type CallName = Literal[
     "suspect",
     "snapshot",
     "skip rounds",
+    "take over",
 ]
 
 
@@ -58,6 +59,8 @@ def dispatch_call(call: Call, role: Role, now: float) -> Effects:
             return role.give_up(now)
         case Call("fill gaps"), PaxosLeader():
             return role.fill_gaps(now)
+        case Call("take over"), PaxosLeader():
+            return role.take_over(now)
         case Call("write off", leaders), PaxosLeader():
             return role.write_off(leaders)
         case Call("snapshot"), PaxosLeader():

@@ -18,6 +18,9 @@ from paxos_engine.roles.values import Command, ProposalNumber, Value
 QUEUE_FULL: Final = "queue full"
 """The reason in the `Lost` event of a message that the link had no room for."""
 
+BY_USER: Final = "by the user"
+"""The reason in a `Lost` or `Suspected` event that a key of the console has caused."""
+
 QUEUED: Final = "queue"
 """The cause in the `Delayed` event of a message that leaves the link."""
 
@@ -413,7 +416,7 @@ class Suspected(Event, frozen=True):
 
     name: ClassVar[str] = "suspected"
     number: ProposalNumber  # that of the previous primary
-    reason: str
+    reason: str  # `by the user` if no timeout was the cause
 
 
 class BecamePrimary(Event, frozen=True):

@@ -151,6 +151,11 @@ class RunningNode:
         self._actions.append(action)
         self._notify_posted()
 
+    def before_next_turn(self, change: Callable[[], None]) -> None:
+        """Let the node's loop call `change` at once, even if the node is down or paused."""
+        self._status_changes.append(change)
+        self._notify_posted()
+
     def fail(self) -> None:
         """Stop the node from sending and receiving; it keeps its memory."""
         self._request_status("failed", self.node.fail, when=("up",))
@@ -191,8 +196,7 @@ class RunningNode:
     ) -> None:
         if self.status in when:
             self.status = status
-            self._status_changes.append(change)
-            self._notify_posted()
+            self.before_next_turn(change)
 
     def _notify_posted(self) -> None:
         # Queue, set the flag, then wake: a loop that sees the flag also sees the work.

@@ -115,6 +115,7 @@ LOSSES: Final = {
     "loss": "the network dropped it",
     "queue full": "the sender's link was full",
     "drop": "the scenario dropped it",
+    ev.BY_USER: "the user dropped it",
     **dict.fromkeys(("failed", "crashed", "broken"), "the node is down"),
 }
 """Why a message was lost, by the reason in the event."""
@@ -245,6 +246,8 @@ def _template(event: ev.Event, fields: Mapping[str, Any]) -> str:
             return "goes down in " + CRASH_CAUSES[kind] + "|, and loses {forgotten}"
         case ev.Restarted(note=note):
             return "restarts| with {held}| ({note})" if note else "restarts| with {held}"
+        case ev.Suspected(reason=ev.BY_USER):
+            return "tries to take over|, because the user tells it to"
         case ev.Skipped(reason=reason) if reason:
             return "is missing events| ({reason}) here"
     name = f"{event.name} over" if getattr(event, "over", False) else event.name

@@ -53,6 +53,8 @@ def explain_event(evidence: Evidence, entry: ev.Entry) -> Explanation:
 def explain_event_row(evidence: Evidence, row: Row, entry: ev.Entry) -> Explanation:
     """Explain a row of the ladder that has no messages, and begins with `entry`."""
     explanation = explain_event(evidence, entry)
+    if row.event is ev.Lost:
+        return opened([because("user loses", [entry])], explanation)
     title = open_with_merged_row(evidence, row, entry)
     return explanation._replace(title=title) if title is not None else explanation
 

@@ -18,7 +18,13 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.heard import promises_heard, unheard_promises
 from paxos_engine.why.pre_vote import pre_vote_answers
 from paxos_engine.why.reason import Explanation, Reason, because
-from paxos_engine.why.takeover import count_promises, successor_of, used_before, was_away_since
+from paxos_engine.why.takeover import (
+    count_promises,
+    successor_of,
+    told_to_lead,
+    used_before,
+    was_away_since,
+)
 from paxos_engine.why.unseen import qualified, unseen_node
 
 MAX_INSTANCES_NAMED = 4
@@ -132,6 +138,7 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
     elif node.phase == "preparing" and claims:
         begun = claims[-1].prepared
         yield because("prepares", [begun], leader=node.name, number=claims[-1].number, t=begun.t)
+        yield from told_to_lead(claims[-1])
         yield from _promised_so_far(evidence, claims[-1])
     else:
         yield _follows(evidence, node)
@@ -187,7 +194,9 @@ def _promised_so_far(evidence: Evidence, claim: Takeover) -> Iterator[Reason]:
 
 
 def missed_heartbeats(evidence: Evidence, name: str, suspected: ev.Entry) -> Reason:
-    """Describe the heartbeat timeout that made leader `name` start an election."""
+    """Describe the heartbeat timeout, or the key, that made leader `name` start an election."""
+    if getattr(suspected.event, "reason", "") == ev.BY_USER:
+        return because("told to lead", [suspected], leader=name)
     beats = [
         (entry, beat)
         for entry, beat in evidence.of_node(name, ev.HeartbeatHeard)

@@ -52,9 +52,15 @@ def explain_takeover(evidence: Evidence, number: ProposalNumber) -> Explanation 
             because("takeover unseen", [prepared], leader=prepared.node, number=number)
         )
     title = _title(evidence, takeover)
-    return Explanation(
-        title, (_purpose(evidence, takeover), *_describe_promises(evidence, takeover))
-    )
+    purpose = _purpose(evidence, takeover)
+    promises = _describe_promises(evidence, takeover)
+    return Explanation(title, (*told_to_lead(takeover), purpose, *promises))
+
+
+def told_to_lead(takeover: Takeover) -> Iterator[Reason]:
+    """Say that the user began a takeover, if that is so."""
+    if takeover.is_by_user:
+        yield because("told to lead", [takeover.suspected], leader=takeover.prepared.node)
 
 
 def _purpose(evidence: Evidence, takeover: Takeover) -> Reason:

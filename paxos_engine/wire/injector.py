@@ -1,5 +1,6 @@
 """Applies a fault plan to the datagrams of one node, for the pumps of threads and processes."""
 
+import math
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
@@ -37,6 +38,18 @@ class FaultInjector:
         if departure is None or due is None:
             return due if departure is None else departure
         return min(departure, due)
+
+    @property
+    def holds_any(self) -> bool:
+        """Whether a datagram is held back. Unlike `deadline`, any thread may read this."""
+        return self._uplink.is_busy or self._delayed.deadline is not None
+
+    def take_all(self) -> list[tuple[str, range]]:
+        """Remove all that is held back; return each datagram's receiver and message numbers."""
+        taken = [(it.to, it.ids) for it in self._delayed.pop_due(math.inf)]
+        taken += [(to, ids) for to, _, ids in self._uplink.queued]
+        self._uplink.clear()
+        return taken
 
     def send(self, plan: FaultPlan, to: str, data: bytes, ids: range, now: float) -> None:
         """Send a datagram now, later or never."""

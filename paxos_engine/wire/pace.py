@@ -78,6 +78,11 @@ class Pace:
         with self._lock:
             self._crawls_until = self.now() + FLIGHT + REACTION
 
+    def end_crawl(self) -> None:
+        """Stop waiting for the messages that have left so far."""
+        with self._lock:
+            self._crawls_until = self.now()
+
     def _time_after(self, real_seconds: float) -> float:
         if not self.flight_seconds:
             return self._now + real_seconds
@@ -116,3 +121,10 @@ class Flights:
             _, to, data, ids = self._queue.popleft()
             self.deadline = self._queue[0][0] if self._queue else None
             self._arrive(to, data, ids, now)
+
+    def take_all(self) -> list[tuple[str, range]]:
+        """End all flights without an arrival; return each one's receiver and message numbers."""
+        taken = [(to, ids) for _, to, _, ids in self._queue]
+        self._queue.clear()
+        self.deadline = None
+        return taken

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.roles.effects import Outgoing, earliest
-from paxos_engine.roles.events import Overflowed, Refused
+from paxos_engine.roles.events import BY_USER, Overflowed, Refused
 from paxos_engine.roles.messages import Envelope, Heartbeat, HeartbeatReply
 from paxos_engine.wire.codec import MAX_DATAGRAM, Codec, payload_of
 from paxos_engine.wire.fields import WireError
@@ -295,6 +295,16 @@ class AdversarialMessagePump(MessagePump):
             self.flights.land(now)
         self._injector.release(self.plan, now, obeys_barriers=self._pace.flight_seconds > 0)
         super().tick(now)
+
+    @property
+    def has_flights(self) -> bool:
+        """Whether a datagram travels in slow motion, or is delayed; any thread may ask."""
+        return self.flights.deadline is not None or self._injector.holds_any
+
+    def lose_flights(self) -> None:
+        """Lose those datagrams, as the user has ordered; only on the node's thread."""
+        for to, ids in (*self._injector.take_all(), *self.flights.take_all()):
+            self.lose(to, ids, BY_USER)
 
     def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
         if self._pace.flight_seconds or self.flights.deadline is not None:

@@ -54,6 +54,11 @@ class Uplink[T]:
         return self._updated_at + max(0.0, fewest_bytes) / share
 
     @property
+    def is_busy(self) -> bool:
+        """Whether a datagram has yet to leave."""
+        return bool(self._queues)
+
+    @property
     def queued(self) -> list[T]:
         """The datagrams that have not left yet."""
         return [waiting.datagram for queue in self._queues.values() for waiting in queue]

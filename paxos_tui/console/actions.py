@@ -45,6 +45,7 @@ ON_SELECTED_NODE: Final = frozenset(
         "nodes.pause",
         "nodes.new_disk",
         "nodes.write_off",
+        "network.take_over",
         "why.node",
     }
 )
@@ -202,6 +203,18 @@ _NETWORK: Final = (
         "Enter the groups of a partition: L1,A1,A2 | L2,A3,A4,A5",
     ),
     Action("network.heal", "h", "heal", "End every partition"),
+    Action(
+        "network.lose_flights",
+        "L",
+        "lose in flight",
+        "In slow motion: lose the messages that are in flight",
+    ),
+    Action(
+        "network.take_over",
+        "percent_sign",
+        "start phase 1",
+        "Make another leader start phase 1: the selected one, if it follows",
+    ),
     Action("network.fill_gaps", "g", "fill gaps", "Fill gaps now instead of waiting"),
     Action(
         "network.make_gap",

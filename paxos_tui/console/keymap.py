@@ -41,6 +41,9 @@ _FURTHER_KEYS: Final = {
     "ctrl+p": "commands",
 }
 
+_YIELDING_KEYS: Final = ("%",)
+"""Built-in keys that stored settings may have given to another action. The settings win."""
+
 _SYNONYMS: Final = {
     " ": "space",
     "esc": "escape",
@@ -165,5 +168,6 @@ def _owners() -> Mapping[str, str]:
     owners = dict(_FURTHER_KEYS)
     for action in (*ACTIONS, *LAB_ACTIONS, *_WIDGET_ACTIONS):
         for key in _built_in_keys(action):
-            owners.setdefault(key, action_name(action))
+            if key not in _YIELDING_KEYS:
+                owners.setdefault(key, action_name(action))
     return owners

@@ -25,6 +25,8 @@ _UNAVAILABLE: Final = {
     "enter.what_if": "What if is not available when attached: these nodes record no inputs",
     "nodes.write_off": "Not available when attached: set written_off in cluster.toml instead",
     "network.make_gap": "Making a gap is not available when attached. Try it in plain paxos-tui",
+    "network.lose_flights": "Not available when attached: these nodes cannot be slowed",
+    "network.take_over": "Not available when attached: for a takeover, fail the primary with p",
 }
 
 _ATTACHED_HELP: Final = {

@@ -35,6 +35,7 @@ INDEXED_IMPORTANCES: Final = (Importance.CHOICE, *KEY_IMPORTANCES)
 _OF_EVENT: Final[dict[type[ev.Event] | None, Importance]] = {
     **dict.fromkeys(DOWN_OR_UP, Importance.FAULT),
     ev.FaultsChanged: Importance.FAULT,
+    ev.Lost: Importance.FAULT,  # only the user's losses have a row
     ev.NewDisk: Importance.FAULT,
     ev.Skipped: Importance.FAULT,
     ev.BecamePrimary: Importance.OUTCOME,

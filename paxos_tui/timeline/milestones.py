@@ -21,6 +21,7 @@ class MilestoneFinder:
         self.lines = array("Q")
         self.commands = NotableCommands()
         self.is_scripted = is_scripted
+        self._after_loss = -1  # the line after the last message that the user has lost
 
     def apply(self, line: int, entry: Entry, *, chooses: bool) -> None:
         """Look at the next entry; `chooses` if it is a deciding vote."""
@@ -29,6 +30,11 @@ class MilestoneFinder:
             self.commands.on_submitted(entry, event)
         elif type(event) is ev.Proposed:
             self.commands.on_proposed(entry, event)
+        elif type(event) is ev.Lost and event.reason == ev.BY_USER:
+            if line == self._after_loss:  # one key, one stop
+                self.lines.pop()
+            self.lines.append(line)
+            self._after_loss = line + 1
         if chooses or is_turn(entry):
             has_load = self.commands.has_load and not self.is_scripted
             is_frequent = chooses or type(event) in _FREQUENT_UNDER_LOAD

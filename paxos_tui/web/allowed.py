@@ -13,7 +13,8 @@ _METHODS: Final = {
     "submit": "burst give_up one rate workload",
     "nodes": "crash new_disk pause recover_all slow_disks toggle toggle_focus toggle_primary"
     " write_off",
-    "network": "adversary fill_gaps heal isolate make_gap next_profile partition",
+    "network": "adversary fill_gaps heal isolate lose_flights make_gap next_profile partition"
+    " take_over",
     "time": (
         "close_fold event interest moment now other_rules play row rows seek speed start step"
         " violation"

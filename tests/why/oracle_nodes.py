@@ -69,6 +69,12 @@ def _missed(moment: TracePrefix, given: SentenceFields) -> bool:
     return last_of(moment, given["leader"], ev.Suspected) is not None
 
 
+@confirms("told to lead")
+def _told_to_lead(moment: TracePrefix, given: SentenceFields) -> bool:
+    claims = moment.all(ev.Suspected)
+    return any((entry.node, it.reason) == (given["leader"], "by the user") for entry, it in claims)
+
+
 @confirms("missed whom")
 def _missed_whom(moment: TracePrefix, given: SentenceFields) -> bool:
     suspected = [e for e, _ in moment.all(ev.Suspected) if e.node == given["leader"]]

@@ -7,6 +7,7 @@ from paxos_engine.roles.events import Header
 from paxos_engine.trace.pending import PendingCommands
 from paxos_engine.trace.view.matrix import Matrix
 from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.trace.view.takeovers import Takeovers
 
 
 class Topology(Protocol):
@@ -30,6 +31,7 @@ class ClusterState(Topology, Protocol):
 
     matrix: Matrix
     pending: PendingCommands
+    takeovers: Takeovers
     before_trace: int
     written_off: tuple[str, ...]
 

@@ -56,6 +56,12 @@ class Takeover:
         return all(name == node for name, _ in self.admits)
 
     @property
+    def is_by_user(self) -> bool:
+        """Whether a key of the console began it, and no timeout."""
+        event = self.suspected.event if self.suspected is not None else None
+        return isinstance(event, ev.Suspected) and event.reason == ev.BY_USER
+
+    @property
     def admits_a_disk(self) -> bool:
         """Whether a primary runs this phase 1 for a new disk."""
         return getattr(self.prepared.event, "reason", "") == "rejoin"

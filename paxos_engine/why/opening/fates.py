@@ -15,6 +15,7 @@ LOSSES: Final = {
     "cut": " on a cut link",
     "partition": " in a partition",
     "loss": ": the network drops messages at random",
+    ev.BY_USER: ", because the user chose so",
     ev.QUEUE_FULL: " on a full link",
     "drop": "",  # a scenario or the user chose to lose it
     **dict.fromkeys(

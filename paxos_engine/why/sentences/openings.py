@@ -29,6 +29,7 @@ SENTENCES: Final = {
     "will arrive late": "{which} {are} in flight, and will arrive late[{late_by}]{detail}.",
     "will be lost": "{which} {are} in flight, and will be lost{detail}.",
     "fate unknown": "{which} {was} not seen to arrive.",
+    "user loses": "The user loses all messages that are in flight, such as this one.",
     "message lost": "{which} {was} lost{detail}.",
     "message duplicated": "{which} {was} duplicated by the network.",
     "copy lost": "{which} had a copy that was lost{detail}.",

@@ -16,7 +16,7 @@ SENTENCES: Final = {
         "Missed in {span}, while the links were narrow from {t} {until}: {counts}."
     ),
     "missed earlier": "Missed in earlier incidents: {counts}.",
-    "missed otherwise": "Missed for no known cause: {counts}.",
+    "missed otherwise": "Missed outside any incident: {counts}.",
     "perhaps unasked": (
         "Lacking: {counts}. This trace has no messages, so it does not show who was asked."
     ),

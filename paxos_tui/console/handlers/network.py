@@ -9,6 +9,7 @@ from paxos_engine import PROFILES
 from paxos_engine.faults.profiles import describe_delay
 from paxos_engine.roles.clients.flow import MIN_WINDOW
 from paxos_engine.roles.events import GapFilled
+from paxos_engine.runtime.console_controls import ConsoleControls
 from paxos_engine.runtime.gap_maker import (
     GAP_VALUE,
     LATER_VALUE,
@@ -91,6 +92,26 @@ class NetworkHandler(ClusterHandler):
             self.show_change("Every partition is healed.")
         else:
             self.dialogs.warn("There is no partition.")
+
+    def lose_flights(self) -> None:
+        """Lose the messages that are in flight in a slowed present."""
+        if not self.timeline.follows:
+            self.dialogs.warn("The past cannot be changed. End returns, and O opens the lab here.")
+        elif not self.timeline.is_slow:
+            self.dialogs.warn("At full speed no message is in flight for long. Press - first.")
+        elif ConsoleControls(self.local_cluster).lose_flights():
+            self.show_change("The messages in flight are lost.")
+        else:
+            self.dialogs.warn("No message is in flight.")
+
+    def take_over(self) -> None:
+        """Make a leader that follows start phase 1; the selected one, if it can."""
+        try:
+            leader = ConsoleControls(self.local_cluster).take_over(self.selected_node)
+        except ValueError as error:
+            self.dialogs.warn(sentence(error))
+        else:
+            self.show_change(f"{leader} starts phase 1.")
 
     def fill_gaps(self) -> None:
         """Fill gaps now."""

@@ -43,7 +43,8 @@ def palette_actions(timeline: Timeline, groups: Collection[Group]) -> list[Actio
             *LAB_ACTIONS,
             *(action for action in ACTIONS if action.key_label not in replaced),
         ]
-        actions.append(NEW_DISK)
+        lose_all = Action("network.lose_flights", "", "lose all", "Lose the messages of all rows")
+        actions += [NEW_DISK, lose_all]
     lists = [
         Action("look.show_pane", "", f"show {TITLES[name]}", _PANE_CONTENTS[name], (name,))
         for name in ("instances", "ladder", *spec.side)

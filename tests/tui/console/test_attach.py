@@ -75,7 +75,7 @@ async def use_the_other_keys(console: ConsoleDriver) -> None:
     await console.press("1", "d")
     await console.wait_for_text("DISKS SLOW")
     assert console.top().split()[-1] == "SAFE"
-    for key in "DFOI":
+    for key in "DFOIL%":
         console.app.dialogs.show_status("")
         await console.press(key)
         assert "available when attached" in console.last_message()

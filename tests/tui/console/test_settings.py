@@ -85,7 +85,7 @@ def test_flags_win_over_the_file_in_both_directions():
         ('[keys]\nsubmit = "alt+s"', "'alt+s' is no usable key"),
         ('[keys]\nfail-or-recover-A6 = "-"', "'-' is taken by slower"),
         ('[keys]\nsubmit = "="', "taken by faster"),
-        ('[keys]\nsubmit = "L"', "taken by lose-row"),
+        ('[keys]\nsubmit = "B"', "taken by break-it"),
         ('[keys]\nsubmit = "Ctrl-I"', "taken by next-list"),
         ('[keys]\nsubmit = "f5"\nburst = ["F5", "q"]', "'F5' is taken by submit (and 1 more"),
         (b"# caf\xe9", "save it as UTF-8"),
@@ -125,6 +125,8 @@ def test_every_built_in_key_is_taken():
                 ),
                 key,
             )
+            if spelling == "%":
+                continue  # stored settings may have it, and then they win
             with pytest.raises(ValueError, match="is taken by"):
                 Keymap().add("new disk", spelling)
 

@@ -32,6 +32,7 @@ class IncidentKind(StrEnum):
     NO_LEADER = "no leader"
     STANDSTILL = "standstill"  # no node ran, as when the process is suspended
     TAKEOVER = "takeover"  # one that no other incident explains
+    USER_TAKEOVER = "user's takeover"
 
 
 class Condition(NamedTuple):
@@ -238,6 +239,7 @@ TRAITS: Final[dict[IncidentKind, Traits]] = {
         has_verb=True,
     ),
     IncidentKind.TAKEOVER: Traits(predicate="lost the lead", has_verb=True),
+    IncidentKind.USER_TAKEOVER: Traits(predicate="was replaced by the user", has_verb=True),
 }
 
 

@@ -135,9 +135,12 @@ class IncidentRecord:
             self.takeover_seq = None
         match entry.event:
             case ev.BecamePrimary(number) if not _is_outbid(number, view):
-                self._note_gap(entry, view)
+                claim = view.takeovers.by_number.get(number)
+                is_by_user = claim is not None and claim.is_by_user
+                if not is_by_user:
+                    self._note_gap(entry, view)
                 if self.primary not in ("", entry.node):
-                    self._note_takeover(entry, view)
+                    self._note_takeover(entry, view, is_by_user=is_by_user)
                 if self.primary != entry.node or self.takeover_seq is None:
                     self.takeover_seq = entry.seq
                 self.primary = entry.node
@@ -225,15 +228,16 @@ class IncidentRecord:
             CausePeriod(cause, (fault,), before.t, after.t)
         )
 
-    def _note_takeover(self, entry: ev.Entry, view: ClusterState) -> None:
+    def _note_takeover(self, entry: ev.Entry, view: ClusterState, *, is_by_user: bool) -> None:
         seconds = None
-        if period := self.cause_history.takeover_cause(entry.t):
+        if not is_by_user and (period := self.cause_history.takeover_cause(entry.t)):
             faults = period.faults
             is_direct = period.cause.mechanism is Mechanism.LOST_PRIMARY and not period.is_sequel
             if is_direct and not any(it.is_partial for it in self._members(faults)):
                 seconds = entry.t - period.start
         else:
-            condition = Condition(IncidentKind.TAKEOVER, (self.primary,))
+            kind = IncidentKind.USER_TAKEOVER if is_by_user else IncidentKind.TAKEOVER
+            condition = Condition(kind, (self.primary,))
             key = self._begin(condition, entry, view)
             self._end(key, entry, view)
             faults = (Fault(key, condition),)

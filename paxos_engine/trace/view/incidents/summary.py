@@ -15,7 +15,8 @@ MOMENT_SECONDS: Final = 0.01
 def describe(incident: Incident) -> str:
     """Return a clause such as "A1 A2 were down for 9.0 s", or "A5 is down" while it lasts."""
     clause = state_clause(incident.condition, is_past=incident.is_over)
-    if incident.end is None or incident.kind is IncidentKind.TAKEOVER:
+    is_instant = incident.kind in (IncidentKind.TAKEOVER, IncidentKind.USER_TAKEOVER)
+    if incident.end is None or is_instant:
         return clause
     at_least = "at least " if incident.is_partial else ""
     seconds = incident.seconds(incident.end)
