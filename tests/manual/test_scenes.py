@@ -1,0 +1,38 @@
+"""Each recipe under "Stage a scene" is played as it is written, in a new console at 80x24."""
+
+import re
+
+import pytest
+
+from docs.tools.reference import DOCS
+from paxos_engine import ClusterConfig
+from tests.tui.driving import open_console
+from tests.tui.textual_time import use_virtual_time
+
+PAGE = (DOCS / "guide/teach.md").read_text(encoding="utf-8")
+SECTION = PAGE.split("\n## Stage a scene\n")[1].split("\n## ")[0]
+RECIPES = dict(re.findall(r"^- \*\*(.+?)\.\*\* (.+?)(?=^- |\Z)", SECTION, re.MULTILINE | re.DOTALL))
+
+NAMED_KEYS = ("Enter", "Space", "Up", "Down", "Home", "End")
+
+
+def test_the_page_has_the_textbook_scenes():
+    assert RECIPES.keys() >= {"Lost votes", "A duel"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", RECIPES)
+async def test_a_recipe_leads_to_what_it_promises(name, monkeypatch, virtual_time):
+    """What is quoted is text after "type", else a key, or else words to wait for in the log."""
+    use_virtual_time(monkeypatch, virtual_time)
+    async with open_console((80, 24), ClusterConfig(past_bytes=1 << 24)) as console:
+        for is_typed, quoted in re.findall(r"(type\s+)?`([^`]+)`", RECIPES[name]):
+            if is_typed:
+                await console.press(*quoted)
+            elif quoted in NAMED_KEYS:
+                await console.press(quoted.lower())
+            elif len(quoted) == 1:
+                await console.press(quoted)
+            else:
+                await console.until(lambda words=quoted: words in "\n".join(console.ladder()))
+        assert console.top().endswith("  SAFE ")
