@@ -80,13 +80,15 @@ type Record = (
 class Outgoing(Struct, gc=False):
     """A message to one node; `after` is the mark of the last record it depends on, 0 for none.
 
-    The driver fills in `cause`; see `Sent`.
+    The driver fills in `cause`; see `Sent`. With `is_poll`, the sender knows of nothing that it
+    lacks, so slow motion does not wait for the message.
     """
 
     to: str
     message: Message
     after: int
     cause: str = ""
+    is_poll: bool = False
 
 
 class Effects(Struct, gc=False):  # nothing in its lists refers back to it
@@ -125,6 +127,10 @@ class Effects(Struct, gc=False):  # nothing in its lists refers back to it
     def send(self, to: str, message: Message) -> None:
         """Add a message to one node."""
         self.messages.append(Outgoing(to, message, self.required_mark))
+
+    def send_poll(self, to: str, message: Message) -> None:
+        """Add a routine question to one node."""
+        self.messages.append(Outgoing(to, message, self.required_mark, is_poll=True))
 
     def send_all(self, nodes: Iterable[str], message: Message) -> None:
         """Add the same message to each of `nodes`."""

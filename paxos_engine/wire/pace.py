@@ -9,7 +9,9 @@ from collections import deque
 from collections.abc import Callable
 from typing import Final
 
+from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import SlowMotion
+from paxos_engine.roles.messages import CatchUpReply, Heartbeat, HeartbeatReply
 
 FLIGHT: Final = 0.001
 """The seconds on the cluster's clock for which a datagram is in flight."""
@@ -18,13 +20,21 @@ REACTION: Final = 0.1 * FLIGHT
 """The clock crawls on for so long after an arrival, so that all receivers answer together."""
 
 IDLE_RATE: Final = 0.1
-"""The speed of a slow clock while only heartbeats travel."""
+"""The speed of a slow clock while only routine messages travel."""
 
 POLL_SECONDS: Final = 0.02
 """The real seconds between two looks of a node's loop at a slow clock."""
 
 MAX_STEP_SECONDS: Final = 0.2
 """Of a longer real time between two readings, as after Ctrl-Z, a slow clock counts only so much."""
+
+
+def is_routine(outgoing: Outgoing) -> bool:
+    """Return whether a message is a heartbeat, a poll, or the answer that there is no news."""
+    message = outgoing.message
+    if isinstance(message, CatchUpReply):
+        return not (message.entries or message.compacted)
+    return outgoing.is_poll or isinstance(message, Heartbeat | HeartbeatReply)
 
 
 class Pace:

@@ -9,16 +9,17 @@ running cluster always uses that one, so that faults can be switched on at any t
 import socket
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import chain
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.roles.effects import Outgoing, earliest
 from paxos_engine.roles.events import BY_USER, Overflowed, Refused
-from paxos_engine.roles.messages import Envelope, Heartbeat, HeartbeatReply
+from paxos_engine.roles.messages import Envelope
 from paxos_engine.wire.codec import MAX_DATAGRAM, Codec, payload_of
 from paxos_engine.wire.fields import WireError
 from paxos_engine.wire.fragments import FRAGMENT_MARKER, Address, Reassembler, split_datagram
 from paxos_engine.wire.injector import FaultInjector
-from paxos_engine.wire.pace import Flights, Pace
+from paxos_engine.wire.pace import Flights, Pace, is_routine
 from paxos_engine.wire.sender import PublishEvent, Sender
 
 if TYPE_CHECKING:
@@ -282,11 +283,9 @@ class AdversarialMessagePump(MessagePump):
         return earliest((self.flights.deadline, self._injector.deadline))
 
     def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
-        """Send the messages for each peer. A slow clock crawls for all but heartbeats."""
-        if self._pace.flight_seconds:
-            kinds = {type(outgoing.message) for batch in batches.values() for outgoing in batch}
-            if kinds - {Heartbeat, HeartbeatReply}:
-                self._pace.crawl()
+        """Send the messages for each peer. A slow clock crawls for all but routine ones."""
+        if self._pace.flight_seconds and not all(map(is_routine, chain(*batches.values()))):
+            self._pace.crawl()
         Sender.send(self, batches, now)
 
     def tick(self, now: float) -> None:

@@ -167,7 +167,7 @@ class SyncingReplica(Replica, ABC):
         """Ask a peer for the next instance, if a poll is due. Its reply shows any further lag."""
         if self.ask_at is None and (peer := self.poll.next_peer(self._catch_up_timeout, now)):
             first = self.log.chosen_up_to + 1
-            effects.send(peer, CatchUpRequest(first, first))
+            effects.send_poll(peer, CatchUpRequest(first, first))
 
     def _schedule_catch_up(self, now: float) -> None:
         """Set the catch-up timer, and remember the chosen prefix to detect progress."""
