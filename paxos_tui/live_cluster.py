@@ -1,7 +1,7 @@
 """The console's interfaces to a running cluster, whether it is in this process or attached."""
 
 from concurrent.futures import Future
-from typing import Protocol
+from typing import Final, Protocol
 
 from paxos_engine import ClusterConfig, ClusterView, FaultPlan, Past, Reply, Violation
 from paxos_engine.checks.base import Invariant
@@ -10,11 +10,15 @@ from paxos_engine.runtime.endings import without_unanswered_log
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.trace.hub import Trace
 
+SILENT_STATUSES: Final = ("unreachable", "unresponsive", "refused")
+"""The trace does not show these statuses of an attached node, which may still take part."""
+
 
 class ObservedCluster(Protocol):
     """The read-only interface for timelines: a running cluster's trace and safety verdict."""
 
     ui_priority: UiPriority
+    faults: FaultPlan
 
     @property
     def trace(self) -> Trace:
@@ -44,6 +48,12 @@ class ObservedCluster(Protocol):
     def explanation(self) -> list[str]:
         """The first violation in plain words."""
 
+    def status(self, node: str) -> str:
+        """Return the last known status of a node, such as "up"."""
+
+    def is_failed(self, node: str) -> bool:
+        """Return whether a node is not known to be up."""
+
     def new_view(self, kept: int | None = None) -> ClusterView:
         """Return an empty view that keeps at least `kept` instances."""
 
@@ -56,7 +66,6 @@ class LiveCluster(ObservedCluster, Protocol):
     acceptors: list[str]
     nodes: list[str]
     quorums: Quorums
-    faults: FaultPlan
 
     @property
     def unanswered(self) -> int:
@@ -84,12 +93,6 @@ class LiveCluster(ObservedCluster, Protocol):
 
     def fill_gaps(self) -> None:
         """Make the leaders fill their gaps now."""
-
-    def status(self, node: str) -> str:
-        """Return the last known status of a node, such as "up"."""
-
-    def is_failed(self, node: str) -> bool:
-        """Return whether a node is not known to be up."""
 
     def fail(self, node: str) -> None:
         """Stop a node's sending and receiving."""

@@ -50,7 +50,7 @@ class RowMerger:
         That is a row of the same kind that was sent at the same moment or, during a burst, the
         latest row of that kind.
         """
-        if self._table.is_slow:
+        if self._table.shows_each_try:
             return None
         times = self._times
         fast = len(times) == BURST_ROWS and new_row.t < times[0] + BURST_SECONDS and not new_row.why

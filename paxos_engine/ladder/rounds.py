@@ -18,6 +18,9 @@ MAX_MESSAGES_PER_ROW: Final = 200
 MAX_MESSAGE_GAP: Final = 0.05
 """The maximum seconds between consecutive messages of one row."""
 
+SAME_MOMENT: Final = 0.001
+"""In slow motion, messages within these seconds leave together: times are shown no finer."""
+
 MAX_PRE_VOTE_GAP: Final = 2.0
 """The same limit for pre-votes, which a leader repeats for as long as it is cut off."""
 
@@ -122,10 +125,24 @@ class Round(Struct, frozen=True, gc=False):
             return True
         if row.what in ("pre-vote", "pre-vote-reply"):
             return message.t <= self.last + MAX_PRE_VOTE_GAP
-        return (
-            message.t <= self.last + MAX_MESSAGE_GAP
-            and (message.sender, message.to) not in self.links
-        )
+        return message.t <= self.last + MAX_MESSAGE_GAP and not self.has_link(message)
+
+    def has_link(self, message: RowMessage) -> bool:
+        """Return whether the round already has a message with this sender and receiver."""
+        return (message.sender, message.to) in self.links
+
+    def flies_with(self, row: Row, message: RowMessage, *, was_slow: bool) -> bool:
+        """Return whether a message may share the row in slow motion, where each try has its own.
+
+        That is a further copy of a broadcast, or an answer that leaves with the others. Unless
+        the cluster `was_slow`, its threads may have spread them over some milliseconds.
+        """
+        if isinstance(message.body, msg.Redirect) or self.has_link(message):
+            return False
+        if message.t > row.t + (SAME_MOMENT if was_slow else MAX_MESSAGE_GAP):
+            return False
+        is_on_its_way = any(not (other.fate or other.delayed) for other in row.messages)
+        return is_on_its_way or message.sender == row.node or message.t < self.last + SAME_MOMENT
 
     def add(self, row: Row, message: RowMessage) -> Round:
         """Add a message to the row, and return the updated round."""

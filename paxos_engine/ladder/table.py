@@ -31,7 +31,8 @@ class RowTable:
         self.fault_state = FaultState()
         self.totals = Totals()
         self.merges_rows = True
-        self.is_slow = False  # in slow motion, each round is watched in a row of its own
+        self.is_slow = False  # the cluster runs in slow motion
+        self.is_played_slowly = False  # whatever its speed was
         self.has_adversary = False
         self.is_single: bool | None = None  # the textbook case; None before the first phase 1
 
@@ -59,6 +60,7 @@ class RowTable:
         self.totals = copy(source.totals)
         self.merges_rows = source.merges_rows
         self.is_slow = source.is_slow
+        self.is_played_slowly = source.is_played_slowly
         self.has_adversary = source.has_adversary
         self.is_single = source.is_single
 
@@ -66,6 +68,11 @@ class RowTable:
     def last(self) -> Row | None:
         """The newest row, if there is one."""
         return self.rows[-1] if self.rows else None
+
+    @property
+    def shows_each_try(self) -> bool:
+        """Whether messages are seen to travel, so that only those sent together share a row."""
+        return self.is_slow or self.is_played_slowly
 
     def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
         """Keep the header, and decide whether rows are merged."""

@@ -13,7 +13,7 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Callable, Iterator
-from typing import Final
+from typing import Final, NamedTuple
 
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.faults.rules import CALM, FaultRules
@@ -42,6 +42,20 @@ class GapError(RuntimeError):
     """No gap was made and filled; the text gives the reason in one line."""
 
 
+class MadeGap(NamedTuple):
+    """A gap that was made and filled.
+
+    Args:
+        filled: the event that filled it.
+        submitted_seq: the event that began the accident, in which `GAP_VALUE` was submitted.
+        opened_seq: the event in which the leader that filled it found it.
+    """
+
+    filled: ev.GapFilled
+    submitted_seq: int
+    opened_seq: int
+
+
 def check_can_make_gap(cluster: Cluster) -> None:
     """Raise `GapError` if the configuration, or the nodes that are down, rule out a gap."""
     if cluster.config.pipeline == 1:
@@ -56,15 +70,12 @@ def check_can_make_gap(cluster: Cluster) -> None:
         raise GapError(f"a gap needs a quorum of acceptors: {up} up, {needed} needed")
 
 
-async def make_gap(cluster: Cluster, *, found: bool = False) -> tuple[ev.GapFilled, int]:
+async def make_gap(cluster: Cluster, *, found: bool = False) -> MadeGap:
     """Make a gap and wait until it is filled. Afterwards nodes and faults are as they were.
 
     Args:
         cluster: a running cluster.
         found: let one acceptor accept the value, so that it fills the gap instead of a no-op.
-
-    Returns:
-        The event that filled the gap, and the `seq` of the one in which that leader found it.
 
     Raises:
         GapError: it is impossible, or did not succeed.
@@ -75,7 +86,7 @@ async def make_gap(cluster: Cluster, *, found: bool = False) -> tuple[ev.GapFill
             attempt = _Attempt(cluster, found)
             filled = await attempt.run()
             if filled is not None and filled.outcome == ("found" if found else "no-op"):
-                return filled, attempt.opened_seq
+                return MadeGap(filled, attempt.submitted_seq, attempt.opened_seq)
     raise GapError(f"elections got in the way of the gap {MAX_ATTEMPTS} times: try again")
 
 
@@ -97,6 +108,7 @@ class _Attempt:
         self._finished = False
         self._filled: ev.GapFilled | None = None
         self._found_seqs: dict[str, int] = {}  # by leader
+        self.submitted_seq = 0
         self.opened_seq = 0  # of the `GapFound` event of the leader that filled the gap
 
     async def run(self) -> ev.GapFilled | None:
@@ -160,7 +172,9 @@ class _Attempt:
             if self._finished:
                 return
             if not self._instance:
-                if isinstance(event, ev.Proposed):
+                if isinstance(event, ev.Submitted) and event.command.value == GAP_VALUE:
+                    self.submitted_seq = entry.seq
+                elif isinstance(event, ev.Proposed):
                     self._on_first_proposal(entry.node, event)
             elif isinstance(event, ev.GapFound) and event.instance == self._instance:
                 self._found_seqs[entry.node] = entry.seq

@@ -5,7 +5,7 @@ from functools import cached_property
 from itertools import count
 from typing import Final
 
-from paxos_tui.activity.intervals import Interval
+from paxos_tui.activity.intervals import MAX_NEW_WIDTH_MS, Interval
 from paxos_tui.activity.series import MAX_SECONDS, ActivitySeries, Outage
 
 RECENT_WIDTH_MS: Final = 1_000
@@ -65,6 +65,17 @@ class ActivityWindow:
         width = max(RECENT_WIDTH_MS, series.store.resolution_ms(ms))
         start = ms - ms % width
         return series.resample(start, start + width, width)[0]
+
+    @staticmethod
+    def second_before(series: ActivitySeries, seconds: float) -> Interval:
+        """Return the second that ends at a time, or as shortly before it as the series can tell."""
+        ms = int(min(seconds, MAX_SECONDS) * 1000)
+        unit = max(MAX_NEW_WIDTH_MS, series.store.resolution_ms(max(0, ms - RECENT_WIDTH_MS)))
+        end = ms - ms % unit
+        if seconds >= series.end or not end:  # nothing later is in the interval that has begun
+            end += unit
+        width = max(RECENT_WIDTH_MS, unit)
+        return series.resample(max(0, end - width), end, width)[0]
 
     def reading_at(self, index: int) -> Interval:
         """Return the values to print for an interval: its own, or the average of a slow load.

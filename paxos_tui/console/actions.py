@@ -60,9 +60,10 @@ LAB_GROUPS: Final = (Group.LAB, Group.BRANCH, Group.LESSON)
 
 def reads_cursor(name: str) -> bool:
     """Return whether the result of an action depends on where the cursor stops."""
-    readers = ("look.clear", "look.copy", "look.export_rows", "look.save_range", "time.step")
+    readers = ("look.clear", "look.copy", "look.export_rows", "look.save_range")
+    steps = ("time.step", "time.forward")
     lab_entries = ("enter.lab", "enter.what_if")
-    return name in (*readers, *lab_entries) or resolve(name)[0] is Group.WHY
+    return name in (*readers, *steps, *lab_entries) or resolve(name)[0] is Group.WHY
 
 
 def needs_past(name: str) -> bool:
@@ -242,12 +243,16 @@ _TIME: Final = (
         "play or pause",
         "Pause, or play from here; in slow motion, stop or go on",
     ),
-    Action("time.step", "full_stop,right", "event forward", "Go one event forward", (1,)),
+    Action(
+        "time.forward",
+        "full_stop",
+        "event forward",
+        "Go one event forward; in stopped or paused slow motion, to the next arrival or loss",
+    ),
+    Action("time.step", "right", "single event", "Always go one event forward", (1,)),
     Action("time.step", "comma,left", "event back", "Go one event back", (-1,)),
     Action("time.speed", "plus,equals_sign", "faster", "Play faster, or leave slow motion", (1,)),
-    Action(
-        "time.speed", "minus", "slower", "Play slower; in a cluster's present, slow motion", (-1,)
-    ),
+    Action("time.speed", "minus", "slower", "Play slower, down to slow motion", (-1,)),
     Action("time.now", "end", "now", "Go to the present, or to the end of a recording"),
     Action("time.start", "home", "start", "Go to the start"),
     Action(

@@ -487,16 +487,18 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         if not self.is_headless:
             self._garbage.poll(self.viewer.home.indexed_count, postpone=self._expects_key)
         notes = self._notes()
+        flights = self.timeline.flights
         cursor_seq = 0 if self.timeline.is_now else self.timeline.seq
         state = (
             view_fingerprint(self.timeline.view),
             cursor_seq,
-            self.timeline.slow_now,
+            flights,
+            None if flights is None else self.timeline.view.now,
             notes,
             self.dialogs.status_message,
         )
         is_covered = self.screen is not self.main
-        is_animated = self.timeline.player.playing or self.timeline.slow_now is not None
+        is_animated = self.timeline.player.playing or flights is not None
         is_live = self.timeline.is_live and not is_animated
         step = heartbeat_step(self.timeline.view)
         last_step = self._heartbeat_step

@@ -1,7 +1,7 @@
 """Column layout: the position of each node's column, and the width left for labels."""
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from paxos_engine import Header
@@ -21,6 +21,10 @@ MAX_LABEL_WIDTH = 72
 
 TIGHT_LABEL_WIDTH: Final = 25
 """What nine acceptors, two leaders and a client leave of 80 columns."""
+
+MIN_SLOW_GAP: Final = 3
+MIN_SLOW_LABEL_WIDTH: Final = 20
+"""What the gap before the labels, and then the labels, keep when the times need more room."""
 
 LAB_LABEL_WIDTH: Final = 37
 """In an 80-column terminal, this leaves room for "no-op" under each of three acceptors."""
@@ -46,6 +50,7 @@ class Columns:
         width: the total width, in cells.
         hidden: the nodes that do not fit.
         has_times: whether rows begin with their time.
+        is_slow: whether the rows are for slow motion.
     """
 
     positions: dict[str, int]
@@ -54,6 +59,7 @@ class Columns:
     width: int
     hidden: tuple[str, ...] = ()
     has_times: bool = True
+    is_slow: bool = False
 
     @property
     def ends(self) -> tuple[int, int]:
@@ -125,6 +131,17 @@ def lay_out_lab(
     positions = {name: first + at * step for at, name in enumerate(shown)}
     hidden = tuple(name for name in nodes if name not in positions)
     return Columns(positions, step, positions[shown[-1]] + gap, width, hidden)
+
+
+def for_slow_motion(columns: Columns, now: float) -> Columns:
+    """Return a layout in which the times up to `now` keep their milliseconds."""
+    first, last = columns.ends
+    missing = len(f" {now:.3f}  ") - first if columns.has_times else 0
+    max_label_x = max(columns.label_x, columns.width - MIN_SLOW_LABEL_WIDTH)
+    shift = max(0, min(missing, max_label_x - MIN_SLOW_GAP - last))
+    positions = {name: x + shift for name, x in columns.positions.items()}
+    label_x = max(columns.label_x, last + shift + MIN_SLOW_GAP) if shift else columns.label_x
+    return replace(columns, positions=positions, label_x=label_x, is_slow=True)
 
 
 def _first_position(width: int) -> int:

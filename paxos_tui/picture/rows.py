@@ -1,7 +1,7 @@
 """Renders a ladder row: node lifelines, message arrows and the label."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain
 from typing import Final
@@ -21,13 +21,15 @@ from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, FaultState, Row, RowMessage
 from paxos_engine.ladder.short_labels import short_labels
 from paxos_engine.roles.events import BecamePrimary, Suspected
-from paxos_engine.wire.pace import FLIGHT
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
 from paxos_tui.picture.phrases import cut_phrase, ends_open
 from paxos_tui.picture.trouble import NO_TROUBLE, Trouble
 from paxos_tui.text import fit, visible
+
+type Flights = Mapping[str, float]
+"""For each message that is seen to travel, by its id, the part of its way that is behind it."""
 
 PAINTS: Final = {
     "request": "primary",
@@ -73,11 +75,11 @@ def draw(
     at: int = NOW,
     glyphs: Glyphs = GLYPHS,
     trouble: Trouble = NO_TROUBLE,
-    slow_now: float | None = None,
+    flights: Flights | None = None,
 ) -> list[Part]:
     """Render `row` as it was after event `at`. A fault is loud if it is a part of `trouble`.
 
-    In slow motion, each message in flight is drawn where it is at the time `slow_now`.
+    In slow motion, each message in flight is drawn where `flights` says.
     """
     paint = _paint(row)
     if row.what == "violation" or trouble.began_with(row):
@@ -91,7 +93,7 @@ def draw(
         for x in range(first - 1, last + 2):
             canvas.put(x, glyphs.across, "fault" if paint == "fault" else "dim")
     elif row.is_round:
-        _messages(canvas, row, at, columns, glyphs, slow_now)
+        _messages(canvas, row, at, columns, glyphs, flights)
     elif row.node in columns.positions:
         mark = glyphs.leads if row.event is BecamePrimary else glyphs.other
         styled_glyph = (glyphs.fails, paint) if row.goes_down else (mark, "primary")
@@ -122,13 +124,14 @@ def _wording(
         if doubled_count(row, at) and has_crossed_arrow(row, at):
             label.pop()  # if the loss were cut, "doubled" would seem to explain the crosses
         shown = _shortened(label, width)
+        may_cut_values = brevity and not columns.is_slow  # slow motion is about the values
         is_cut = row.what == "violation" and brevity > Brevity.FULL
         if is_cut or not all(piece.text for piece in shown):
             shown = _shortened(label, width - 1)
-            shown = _with_values_cut(shown, width - 1) if brevity else shown
+            shown = _with_values_cut(shown, width - 1) if may_cut_values else shown
             if _cells(shown) < width:
                 break
-        elif _cells(_with_values_cut(shown, width) if brevity else shown) <= width:
+        elif _cells(_with_values_cut(shown, width) if may_cut_values else shown) <= width:
             break
     return label, brevity
 
@@ -155,12 +158,12 @@ def draw_message(
     columns: Columns,
     at: int = NOW,
     glyphs: Glyphs = GLYPHS,
-    slow_now: float | None = None,
+    flights: Flights | None = None,
 ) -> list[Part]:
     """Render one message of an expanded row on its own line."""
     canvas = Canvas(columns.label_x)
     draw_lifelines(canvas, row.setting, columns, glyphs)
-    _messages(canvas, replace(row, messages=[message]), at, columns, glyphs, slow_now)
+    _messages(canvas, replace(row, messages=[message]), at, columns, glyphs, flights)
     if message.fate_at(at):
         draw_time(canvas, message.ended, columns)
     label = message_label(message, at, single=row.single)
@@ -319,25 +322,21 @@ def _drawn_fate(message: RowMessage, at: int) -> str:
     return "late" if message.arrives_later(at) else message.fate_at(at)
 
 
-def _reach(message: RowMessage, columns: Columns, slow_now: float | None) -> int:
+def _reach(message: RowMessage, columns: Columns, flights: Flights | None) -> int:
     """Return the position just ahead of a message: its receiver's, unless it is seen to travel."""
     start = columns.positions[message.sender]
     end = columns.positions[message.to]
-    if slow_now is None or message.fate:
+    if flights is None or message.ident not in flights or message.fate:
         return end
     step = 1 if end > start else -1
     way = [x for x in range(start, end, step) if x not in columns.positions.values()]
-    passed = int(len(way) * max(0.0, slow_now - message.t) / FLIGHT)
+    passed = int(len(way) * flights[message.ident])
     return way[passed] + step if passed < len(way) else end
 
 
 def _in_slow_motion(row: Row, at: int) -> list[RowMessage]:
-    """Return the messages to draw. A retry in flight replaces the earlier tries on its link."""
-    flying = {
-        (message.sender, message.to): message
-        for message in row.until(at)
-        if not message.fate and message.to not in row.setting.down
-    }
+    """Return the messages to draw, also those on their way to a node that is down for now."""
+    flying = {(it.sender, it.to): it for it in row.until(at) if not it.fate}
     ended = [it for it in shown_messages(row, at) if (it.sender, it.to) not in flying]
     # A vote gets one head, that for the proposer, or the heads would fill the row.
     proposer = row.number.leader if row.kind == "accepted" and row.number else ""
@@ -346,14 +345,14 @@ def _in_slow_motion(row: Row, at: int) -> list[RowMessage]:
 
 
 def _messages(
-    canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyphs, slow_now: float | None
+    canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyphs, flights: Flights | None
 ) -> None:
     """Draw each link once. Only what a node sends or receives in this row touches its column."""
     positions = columns.positions
     paint = _paint(row)
-    messages = shown_messages(row, at) if slow_now is None else _in_slow_motion(row, at)
+    messages = shown_messages(row, at) if flights is None else _in_slow_motion(row, at)
     links = [
-        (positions[message.sender], _reach(message, columns, slow_now), _drawn_fate(message, at))
+        (positions[message.sender], _reach(message, columns, flights), _drawn_fate(message, at))
         for message in messages
         if message.sender in positions and message.to in positions
     ]

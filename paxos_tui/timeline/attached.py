@@ -3,6 +3,7 @@
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.trace.view.reachability import smallest_quorum
+from paxos_tui.live_cluster import SILENT_STATUSES
 from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import LiveTimeline
 
@@ -10,9 +11,6 @@ if TYPE_CHECKING:  # only `attach` may import ZeroMQ
     from paxos_engine.distributed.attach.attached import AttachedCluster
 
 NOTICEABLE_LAG: Final = 1.0
-
-SILENT_STATUSES: Final = ("unreachable", "unresponsive", "refused")
-"""The trace does not show these, and such an acceptor may still vote."""
 
 
 class AttachedTimeline(LiveTimeline):

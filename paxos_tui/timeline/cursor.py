@@ -13,6 +13,7 @@ from typing import Final
 from paxos_engine import ClusterView, Entry, Ladder, Place
 from paxos_engine.journal.checkpoints import Checkpoints
 from paxos_tui.timeline.index import ROWS_KEPT, TraceIndex, ViewCheckpoint
+from paxos_tui.timeline.slow_playback import SlowPlayback
 from paxos_tui.timeline.sources import Source, SourceReader
 
 CACHED_ENTRIES: Final = 4_096
@@ -124,6 +125,7 @@ class Cursor:
         self.target: SeekTarget | None = None
         self.moves = 0  # how often it was told to move
         self.missed = ""  # the label of a seek target that was not found
+        self.slow_playback: SlowPlayback | None = None  # any other move ends it
         self._place: Place
         self._view: ClusterView
         self._ladder: Ladder
@@ -248,6 +250,29 @@ class Cursor:
             self._advance(following.line)
         return following is not None
 
+    def play_step(self) -> None:
+        """Go one event forward as a part of the playback."""
+        slow_playback = self.slow_playback
+        if self.step() and slow_playback is not None:
+            for entry in self.index.entries_at(self._place):
+                slow_playback.apply(entry)
+        self.slow_playback = slow_playback
+
+    def begin_slow_playback(self) -> None:
+        """Set `slow_playback`. If the rows are ahead of the cursor, seek here anew instead."""
+        line = self._place.line
+        if self._ladder_place.line == line:
+            self.slow_playback = SlowPlayback(self._ladder.copy())
+            return
+        self._near = Checkpoints()
+        self._recent = Checkpoints()
+        found = self.index.checkpoints.before(line)
+        assert found is not None, "the first checkpoint is at the header"
+        _, checkpoint = found
+        self._set_target("the start of the playback", lambda: line)
+        self._origin = ViewCheckpoint(self._place, self._view, self._ladder, self._ladder_place)
+        self._restore(checkpoint)
+
     def back(self) -> bool:
         """Go one event back, or begin a seek there; return whether there was one."""
         self._clear_target()
@@ -364,6 +389,7 @@ class Cursor:
 
     def _clear_target(self) -> None:
         self.moves += 1
+        self.slow_playback = None
         self.target = None
         self._target_line = None
         self._origin = None

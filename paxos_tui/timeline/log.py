@@ -129,7 +129,7 @@ class TimelineLog:
     @property
     def is_folded(self) -> bool:
         """Whether the run has had a load, an adversary or a staged gap, and is not scripted."""
-        if self.pace is not None and self.pace.flight_seconds:
+        if self._cursor.slow_playback or (self.pace is not None and self.pace.flight_seconds):
             return False  # in slow motion, every row can be read
         index = self._cursor.index
         has_adversary = index.outline.has_adversary and not self._is_simulated
@@ -156,7 +156,12 @@ class TimelineLog:
         return is_whole and (self._is_live or self._cursor.is_indexed)
 
     def ladder(self) -> Ladder:
-        """Return a ladder with the rows before and after the cursor."""
+        """Return a ladder with the rows around the cursor. Those of a slow playback end there."""
+        slow_playback = self._cursor.slow_playback
+        return slow_playback.ladder if slow_playback else self._usual_ladder()
+
+    def _usual_ladder(self) -> Ladder:
+        """Return a ladder with the rows that the folds count."""
         if self.selection and self._is_seeking:
             return self.selection.ladder
         return self._cursor.rows()
@@ -210,7 +215,8 @@ class TimelineLog:
         cursor = self._cursor
         if self._is_scripted:
             return []
-        lines = self._folded.sentences_until(self._cursor_seq, self.ladder(), cursor.view.incidents)
+        ladder = self._usual_ladder()
+        lines = self._folded.sentences_until(self._cursor_seq, ladder, cursor.view.incidents)
         return [
             line
             for line in lines
@@ -248,13 +254,13 @@ class TimelineLog:
     def clear(self) -> None:
         """Hide all rows up to the cursor."""
         self.cleared_seq = self._cursor_seq
-        self._folded.clear(self.cleared_seq, self.ladder())
+        self._folded.clear(self.cleared_seq, self._usual_ladder())
 
     def show_all(self) -> None:
         """Undo the filter and `clear`."""
         self.filter_text = ""
         self.cleared_seq = 0
-        self._folded.clear(0, self.ladder())
+        self._folded.clear(0, self._usual_ladder())
 
     def toggle_messages(self, seq: int) -> None:
         """Expand the row `seq` into its messages, or collapse it."""

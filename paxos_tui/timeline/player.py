@@ -7,10 +7,14 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from paxos_engine.wire.pace import IDLE_RATE
 from paxos_tui.timeline.cursor import Cursor
 
-SPEEDS: Final = (0.001, 0.01, 0.05, 0.1, 0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 64.0, 256.0)
-"""Playback speeds, in recorded seconds per real second."""
+SPEEDS: Final = (IDLE_RATE, 0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 64.0, 256.0)
+"""Playback speeds, in recorded seconds per real second. Slow motion has the lowest."""
+
+FLIGHT_SECONDS: Final = (0.0, 1.0, 2.0, 4.0)
+"""The real seconds for which a message travels: without slow motion, and at each step of it."""
 
 MIN_PAUSE: Final = 1.5
 PAUSE_PER_CHARACTER: Final = 0.04
@@ -55,12 +59,16 @@ class TimelinePlayer:
         cursor: the cursor to move.
         narration: the lines at which playback pauses briefly.
         speed: the initial speed, one of `SPEEDS`.
+
+    Attributes:
+        flight_seconds: the real seconds for which a message travels; 0 unless in slow motion.
     """
 
     def __init__(self, cursor: Cursor, narration: Narration, speed: float = 1.0) -> None:
         self.cursor = cursor
         self.narration = narration
         self.speed = speed
+        self.flight_seconds = 0.0
         self.playing = False
         self.stop_at: int | None = None  # the line of a violation, where playback stops
         self._clock = 0.0
@@ -72,10 +80,20 @@ class TimelinePlayer:
         self._clock = self.cursor.view.now
         self._pause_left = 0.0
 
-    def change_speed(self, steps: int) -> None:
-        """Go to the next higher speed, or the next lower one."""
+    def change_speed(self, steps: int, *, may_slow: bool = True) -> None:
+        """Go to the next higher speed, or the next lower one. Below them all is slow motion."""
         at = SPEEDS.index(self.speed) + steps
-        self.speed = SPEEDS[max(0, min(len(SPEEDS) - 1, at))]
+        if self.flight_seconds or (at < 0 and may_slow):
+            self.set_slow_motion(next_flight_seconds(self.flight_seconds, steps))
+        else:
+            self.speed = SPEEDS[max(0, min(len(SPEEDS) - 1, at))]
+
+    def set_slow_motion(self, flight_seconds: float, speed: float = IDLE_RATE) -> None:
+        """Let each message travel for so long; with 0, play at `speed` without slow motion."""
+        self.flight_seconds = flight_seconds
+        self.speed = IDLE_RATE if flight_seconds else speed
+        if not flight_seconds:
+            self.cursor.slow_playback = None
 
     def advance(self, seconds: float, max_entries: int) -> bool:
         """Advance the playback clock and apply the entries that are due.
@@ -87,6 +105,9 @@ class TimelinePlayer:
         Returns:
             Whether more entries may be due.
         """
+        if self.flight_seconds and not self._move_arrows(seconds):
+            return False
+        slow_playback = self.cursor.slow_playback
         seconds = self._consume_pause(seconds)
         self._clock += seconds * self.speed
         for _ in range(max_entries):
@@ -96,16 +117,36 @@ class TimelinePlayer:
                 return False
             if not self.playing or self._pause_left > 0:
                 return False
+            if slow_playback is not None and (run_time := slow_playback.run_time) is not None:
+                self._clock = run_time
             if following.entry.t > self._clock:
                 self.cursor.view.advance(self._clock)
                 return False
-            self.cursor.step()
+            if slow_playback is not None and slow_playback.holds_back(following.entry):
+                self._clock = following.entry.t
+                return False
+            self.cursor.play_step()
             self._pause_if_needed(following.line, following.entry.seq)
         return True
 
     def drop_lag(self) -> None:
         """Set the playback clock back to the cursor's time when playback cannot keep up."""
         self._clock = min(self._clock, self.cursor.view.now)
+
+    def _move_arrows(self, seconds: float) -> bool:
+        """Let real time pass in slow motion; return False if a seek has to end first."""
+        cursor = self.cursor
+        if cursor.slow_playback is not None:
+            cursor.slow_playback.move_on(seconds / self.flight_seconds)
+        elif cursor.target is None:
+            self._clock = cursor.view.now
+            cursor.begin_slow_playback()
+        return cursor.slow_playback is not None
+
+    def _stop(self) -> None:
+        """End the playback, and show the rows as they are at any other stop of the cursor."""
+        self.playing = False
+        self.cursor.slow_playback = None
 
     def _consume_pause(self, seconds: float) -> float:
         """Deduct the reading pause from `seconds` and return the remainder."""
@@ -115,7 +156,7 @@ class TimelinePlayer:
 
     def _pause_if_needed(self, line: int, seq: int) -> None:
         if line == self.stop_at:
-            self.playing = False
+            self._stop()
         count = self.narration.at(seq)
         if count and self.narration.lines[count - 1].seq == seq:
             characters = len(self.narration.lines[count - 1].text)
@@ -123,7 +164,15 @@ class TimelinePlayer:
             self._clock = self.cursor.view.now
 
     def _wait_at_end(self) -> None:
-        """Stop playing, unless the source is still growing or being checked."""
-        if not (self.cursor.source.is_growing or self.cursor.index.waits_for):
-            self.playing = False
-        self._clock = min(self._clock, self.cursor.view.now)
+        """Stop playing, unless the source grows or is being checked, or an arrow still moves."""
+        cursor = self.cursor
+        has_flights = cursor.slow_playback is not None and bool(cursor.slow_playback.flights)
+        if not (cursor.source.is_growing or cursor.index.waits_for or has_flights):
+            self._stop()
+        self._clock = min(self._clock, cursor.view.now)
+
+
+def next_flight_seconds(flight_seconds: float, steps: int) -> float:
+    """Return the one of `FLIGHT_SECONDS` that is so many steps faster, or slower if negative."""
+    at = FLIGHT_SECONDS.index(flight_seconds) - steps
+    return FLIGHT_SECONDS[max(0, min(len(FLIGHT_SECONDS) - 1, at))]

@@ -27,7 +27,11 @@ class ScenarioTimeline(Timeline):
         source = MemorySource(narrated.performance.entries)
         wrong = " --wrong" if narrated.performance.wrong else ""
         title = f"paxos-tui play {narrated.scenario.id}{wrong}"
-        super().__init__(source, RecordedIndex(source), title, narrated.narration, narrated.speed)
+        super().__init__(source, RecordedIndex(source), title, narrated.narration)
+        if (speed := narrated.speed) is None:
+            self.player.set_slow_motion(1.0)
+        else:
+            self.player.speed = speed
         self.narrated = narrated
         self.origin = narrated.scenario
         self.rules = narrated.performance.rules

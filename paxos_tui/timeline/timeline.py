@@ -24,10 +24,10 @@ from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE, R
 from paxos_engine.roles.events import Skipped
 from paxos_engine.runtime.console_controls import ConsoleControls
 from paxos_engine.trace.wording import counted
-from paxos_engine.wire.pace import Pace
+from paxos_engine.wire.pace import FLIGHT, REACTION, Pace
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.folding.notable_commands import NotableCommands
-from paxos_tui.live_cluster import ObservedCluster
+from paxos_tui.live_cluster import SILENT_STATUSES, ObservedCluster
 from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.cause_search import CauseSearch
 from paxos_tui.timeline.cursor import Cursor, SeekTarget
@@ -57,7 +57,6 @@ class Timeline:
         index: the index of `source`.
         title: the title for the top line.
         narration: commentary to show during playback.
-        speed: the initial playback speed.
         follows: whether to start at the newest event.
     """
 
@@ -80,13 +79,12 @@ class Timeline:
         index: TraceIndex,
         title: str,
         narration: Narration | None = None,
-        speed: float = 1.0,
         *,
         follows: bool = False,
     ) -> None:
         self.title = title
         self.cursor = Cursor(source, index, follows=follows)
-        self.player = TimelinePlayer(self.cursor, narration or Narration(), speed)
+        self.player = TimelinePlayer(self.cursor, narration or Narration())
         self.is_opening = not follows  # until the initial seek starts, or the user moves
         self.log = TimelineLog(self.cursor, is_live=self.is_live)
 
@@ -110,6 +108,11 @@ class Timeline:
     @property
     def has_foreign_faults(self) -> bool:
         """Whether another console has set the faults of the network and the disks."""
+        return False
+
+    @property
+    def is_behind_faults(self) -> bool:
+        """Whether the newest view still lacks a fault or a recovery that was just ordered."""
         return False
 
     @property
@@ -174,9 +177,43 @@ class Timeline:
         return self.pace is not None and self.pace.is_stopped
 
     @property
-    def slow_now(self) -> float | None:
-        """The cluster's time, if the screen shows the present in slow motion."""
-        return self.view.now if self.is_slow and self.follows else None
+    def flight_seconds(self) -> float:
+        """For how long a message travels, or will after space; 0 without slow motion."""
+        if not self.follows:
+            return self.player.flight_seconds
+        return self.pace.flight_seconds if self.pace is not None else 0.0
+
+    @property
+    def has_slow_motion(self) -> bool:
+        """Whether the cluster or the playback is set to slow motion, even if nothing moves."""
+        return self.is_slow or self.flight_seconds > 0
+
+    @property
+    def is_still(self) -> bool:
+        """Whether the cursor is in slow motion that is stopped or paused."""
+        is_held = self.is_stopped if self.follows else not self.player.playing
+        return is_held and self.flight_seconds > 0
+
+    @property
+    def flights(self) -> dict[str, float] | None:
+        """The messages that are seen to travel; None unless the screen shows slow motion.
+
+        Each id has the part of its way that the message has behind it. In the present that goes a
+        little beyond 1, while its receiver takes its turn.
+        """
+        if self.cursor.slow_playback is not None:
+            return self.cursor.slow_playback.flights
+        if not (self.is_slow and self.follows):
+            return None
+        now = self.view.now
+        messages = self.latest_ladder.in_flight_since(now - FLIGHT - REACTION)
+        return {it.ident: max(0.0, now - it.t) / FLIGHT for it in messages if not it.delayed}
+
+    @property
+    def is_landing(self) -> bool:
+        """Whether messages are just arriving in slow motion, so that only some are answered."""
+        shares = (self.flights or {}).values()
+        return not self.is_stopped and any(share >= 1 for share in shares)
 
     @property
     def is_flowing(self) -> bool:
@@ -388,6 +425,9 @@ class Timeline:
     def halt(self) -> None:
         """Stop playback and skip the initial seek, because the user is moving the cursor."""
         self.is_opening = False
+        self.cursor.slow_playback = None  # its rows end at the cursor
+        if self.follows and self.is_slow:  # the past plays as the present was seen
+            self.player.set_slow_motion(self.flight_seconds)
         if self.player.playing:
             self.player.toggle()
 
@@ -406,6 +446,11 @@ class Timeline:
     def go_to_time(self, seconds: float) -> None:
         """Go to the last event at or before `seconds`."""
         self.cursor.go_to_time(seconds)
+
+    def go_before_selected_row(self) -> None:
+        """Go to just before the selected row, so that slow motion shows its messages leave."""
+        if self.log.selection and (line := self.log.selected_line()):
+            self.cursor.go_to_event(max(line.seq - 1, self.log.startup_seq))
 
     def go_to_instance(self, instance: int) -> None:
         """Go to the first event that names `instance`."""
@@ -504,6 +549,7 @@ class LiveTimeline(Timeline):
 
     def __init__(self, cluster: ObservedCluster) -> None:
         self.index = LiveIndex(cluster)
+        self._cluster = cluster
         self._local_cluster = cluster if isinstance(cluster, Cluster) else None
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past
@@ -515,6 +561,18 @@ class LiveTimeline(Timeline):
     def advice(self) -> str:
         """How to let a stopped cluster go on, if its present is on the screen."""
         return "Stopped: space goes on." if self.is_stopped and self.follows else ""
+
+    @property
+    def is_behind_faults(self) -> bool:
+        """Whether the newest view still lacks a fault or a recovery that was just ordered."""
+        cluster = self._cluster
+        view = self.latest
+        for node in (*view.leaders, *view.acceptors):
+            is_down = cluster.is_failed(node.name)
+            is_silent = is_down and cluster.status(node.name) in SILENT_STATUSES
+            if node.status_seen and not is_silent and is_down == (node.status == "up"):
+                return True
+        return not self.has_foreign_faults and cluster.faults.rules != view.fault_rules
 
     @property
     def lag(self) -> float:

@@ -16,8 +16,8 @@ _METHODS: Final = {
     "network": "adversary fill_gaps heal isolate lose_flights make_gap next_profile partition"
     " take_over",
     "time": (
-        "close_fold event interest moment now other_rules play row rows seek speed start step"
-        " violation"
+        "close_fold event forward interest moment now other_rules play row rows seek speed start"
+        " step violation"
     ),
     "why": "here node wait",
     "look": "about back chart clear copy export_rows filter help lists messages next_node"

@@ -44,8 +44,8 @@ async def test_empty_gap_gets_a_no_op_and_gap_with_a_vote_gets_its_value(options
     with new_cluster(ClusterConfig(**options)) as cluster:
         reader = cluster.trace.reader()
         faults = cluster.faults.to_dict()
-        (empty, _) = await make_gap(cluster)
-        (found, _) = await make_gap(cluster, found=True)
+        empty = (await make_gap(cluster)).filled
+        found = (await make_gap(cluster, found=True)).filled
         assert cluster.faults.to_dict() == faults
         assert not any(map(cluster.is_failed, cluster.nodes))
         cluster.submit("afterwards").result(30)
@@ -68,7 +68,7 @@ async def test_make_gap_preserves_existing_faults_and_failed_nodes():
         cluster.faults.set_disk_delay(0.2)
         cluster.faults.set_disk_delay(0.1, ["A5"])
         before = cluster.faults.to_dict()
-        filled, _ = await make_gap(cluster, found=True)
+        filled = (await make_gap(cluster, found=True)).filled
         assert filled.outcome == "found"
         assert cluster.faults.to_dict() == before
         assert [*filter(cluster.is_failed, cluster.nodes)] == ["L1", "A1"]

@@ -23,6 +23,7 @@ from paxos_tui.console.widgets.welcome import WelcomePane
 from paxos_tui.picture.columns import (
     Columns,
     active_nodes,
+    for_slow_motion,
     lay_out,
     lay_out_lab,
     lay_out_overview,
@@ -98,6 +99,8 @@ class Picture(Stack):
         """Choose the columns for this frame, and return them."""
         columns = self._fit_columns(timeline, spec, selected_node)
         self.columns = columns if spec.has_times else replace(columns, has_times=False)
+        if timeline.has_slow_motion:
+            self.columns = for_slow_motion(self.columns, timeline.view.now)
         return self.columns
 
     def _fit_columns(self, timeline: Timeline, spec: ViewSpec, selected_node: str) -> Columns:

@@ -8,7 +8,6 @@ from typing import Final
 from paxos_engine import PROFILES
 from paxos_engine.faults.profiles import describe_delay
 from paxos_engine.roles.clients.flow import MIN_WINDOW
-from paxos_engine.roles.events import GapFilled
 from paxos_engine.runtime.console_controls import ConsoleControls
 from paxos_engine.runtime.gap_maker import (
     GAP_VALUE,
@@ -16,13 +15,13 @@ from paxos_engine.runtime.gap_maker import (
     POLL_INTERVAL,
     STAGED_VALUES,
     GapError,
+    MadeGap,
     check_can_make_gap,
     make_gap,
 )
 from paxos_engine.trace.view.reachability import newest_primary
 from paxos_engine.trace.wording import listed
 from paxos_tui.console.handlers.cluster import ClusterHandler
-from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.text import counted, sentence, visible
 from paxos_tui.timeline.timeline import Timeline
@@ -33,11 +32,6 @@ PROFILE_MESSAGE_SECONDS: Final = 8.0
 
 class NetworkHandler(ClusterHandler):
     """Handles the "network" actions."""
-
-    def __init__(self, submit: SubmitHandler) -> None:
-        super().__init__(submit.ui, submit.cluster, submit.seek)
-        self._submit = submit
-        self._making_gap = False
 
     def adversary(self) -> None:
         """Switch between a calm and a hostile network."""
@@ -128,56 +122,58 @@ class NetworkHandler(ClusterHandler):
 
     def make_gap(self, outcome: str) -> None:
         """Make a real gap that ends with `outcome`, "no-op" or "found", and go to it."""
-        if self._making_gap:
+        if self.viewer.is_making_gap:
             self.dialogs.warn("A gap is being made already.")
             return
-        # Under a load that saturates the cluster, the two commands of the gap would find no room.
-        self._making_gap = True
-        self._submit.is_held = True
-        self.seek.slow_motion.is_barred = True
+        self.viewer.is_making_gap = True
         self.main.run_worker(self._make_gap(found=outcome == "found"))
 
     async def _make_gap(self, *, found: bool) -> None:
         who = "one acceptor" if found else "no acceptor"
 
         def describe() -> str:
-            if not self._making_gap or not self.viewer.is_home:
+            if not self.viewer.is_making_gap or not self.viewer.is_home:
                 return ""
             if (waiting := self.cluster.unanswered) > MIN_WINDOW:
                 return f"Making a gap, after {waiting:,} waiting commands."
             return f"Making a gap: {who} gets {GAP_VALUE}."
 
+        home = self.viewer.home
+        flight_seconds = home.flight_seconds
         try:
             check_can_make_gap(self.local_cluster)
-            self.viewer.home.notable_commands.staged = STAGED_VALUES
+            home.notable_commands.staged = STAGED_VALUES
             self.show_present()
             self.dialogs.show_guide(describe)
             if self.seek.slow_motion.end():
                 self.dialogs.show_status("The cluster is back at full speed, to make a gap.")
-            filled, seq = await make_gap(self.local_cluster, found=found)
+            gap = await make_gap(self.local_cluster, found=found)
         except GapError as error:
             self.dialogs.warn(sentence(error))
         else:
-            while self.viewer.home.indexed_count <= seq:
+            while home.indexed_count <= gap.opened_seq:
                 await asyncio.sleep(POLL_INTERVAL)
-            self._stop_at_gap(filled, seq)
+            self._stop_at_gap(gap, flight_seconds)
         finally:
-            self._making_gap = False
-            self._submit.is_held = False
-            self.seek.slow_motion.is_barred = False
+            self.viewer.is_making_gap = False
 
-    def _stop_at_gap(self, filled: GapFilled, seq: int) -> None:
+    def _stop_at_gap(self, gap: MadeGap, flight_seconds: float) -> None:
+        """Go to the open gap; or, for slow motion with these flights, to before the accident."""
         if not self.viewer.is_home:
             return  # the user has gone on to a scenario or the lab
         home = self.viewer.home
         self.main.close_explanation()
         self.main.show_overview()
-        self.seek.event(seq)
+        if flight_seconds:
+            home.player.set_slow_motion(flight_seconds)
+            self.seek.before_event(gap.submitted_seq)
+        else:
+            self.seek.event(gap.opened_seq)
 
         def describe() -> str:
             if not self.viewer.is_home or (home.is_now and not home.is_seeking):
                 return ""
-            return gap_guide(home, filled, seq, self._step_keys())
+            return gap_guide(home, gap, self._step_keys())
 
         self.dialogs.show_guide(describe)
 
@@ -192,15 +188,18 @@ class NetworkHandler(ClusterHandler):
         return "escape, then down" if self.main.why.has_focus else "down"
 
 
-def gap_guide(timeline: Timeline, filled: GapFilled, opened_seq: int, step_keys: str) -> str:
+def gap_guide(timeline: Timeline, made: MadeGap, step_keys: str) -> str:
     """Return the state of a gap at the cursor, and the keys that go on from there."""
+    filled = made.filled
     gap = f"Gap #{filled.instance}"
     step_on = f"Press {step_keys} to step on."
+    if timeline.flight_seconds:
+        step_on = "Space plays in slow motion." if timeline.is_still else "Space pauses."
     if timeline.is_seeking:
         return f"{gap}: moving the cursor."
     view = timeline.view
     is_open = any(line.instance == filled.instance for line in view.open_gaps)
-    if timeline.seq < opened_seq:  # the old primary may not have failed yet
+    if timeline.seq < made.opened_seq:  # the old primary may not have failed yet
         return f"{gap} is {'open' if is_open else 'found later'}. {step_on}"
     if is_open and not view.chosen_values(filled.instance):
         return (

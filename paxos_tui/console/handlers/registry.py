@@ -120,5 +120,6 @@ class Handlers:
     def _network(self) -> object:
         from paxos_tui.console.handlers.network import NetworkHandler
 
-        assert self.submit is not None
-        return NetworkHandler(self.submit)
+        submit = self.submit
+        assert submit is not None
+        return NetworkHandler(submit.ui, submit.cluster, submit.seek)

@@ -106,6 +106,11 @@ class SeekHandler(Handler):
             self.timeline.go_to_event(seq)
             self._event_row_pending = True
 
+    def before_event(self, seq: int) -> None:
+        """Go to just before an event, and select no row."""
+        with self._moving_cursor():
+            self.timeline.go_to_event(seq - 1)
+
     def moment(self, microseconds: int) -> None:
         """Go to the last event at or before a time."""
         with self._moving_cursor():
@@ -120,6 +125,14 @@ class SeekHandler(Handler):
         with self._moving_cursor():
             if not self.timeline.log.step(step):
                 self._warn_at_edge(step)
+
+    def forward(self) -> None:
+        """Go one event forward. Stopped or paused slow motion goes on to the next arrival."""
+        if self.timeline.is_still and not self._is_played_out:
+            self.play()
+            self.slow_motion.stop_after_next_arrival()
+        elif not self.slow_motion.is_going_to_arrival:
+            self.step(1)
 
     def interest(self, step: int) -> None:
         """Go to the next notable event, or the previous one if `step` is negative."""
@@ -143,35 +156,47 @@ class SeekHandler(Handler):
         """Pause, or play from the cursor. In slow motion, stop the present or let it go on."""
         timeline = self.timeline
         timeline.is_opening = False
+        self.slow_motion.is_going_to_arrival = False
         if timeline.follows and timeline.is_slow:
             self.slow_motion.toggle_stop()
         elif timeline.follows:
             timeline.stop_following()
-        elif timeline.is_now and not timeline.is_growing:
+        elif self._is_played_out:
             self.dialogs.warn("This is the end. Press home to go back to the start.")
         elif timeline.log.selection and not self.await_seek(self.play):
             return  # playback begins at the selected line
         else:
             self._violation_shown = timeline.verdict.violation is not None
+            if timeline.is_still:
+                timeline.go_before_selected_row()
             timeline.player.toggle()
         self._seek_and_paint(WORK_SECONDS)
+
+    @property
+    def _is_played_out(self) -> bool:
+        """Whether the cursor is at the end of a recording, and no row is left to play slowly."""
+        timeline = self.timeline
+        has_slow_row = timeline.flights or (timeline.is_still and timeline.log.selection)
+        return timeline.is_now and not (timeline.is_growing or has_slow_row)
 
     def speed(self, steps: int) -> None:
         """Play faster or slower. In the present, change the speed of a live cluster."""
         if self.timeline.follows and self.timeline.is_live:
             self.slow_motion.change_speed(steps)
             return
-        self.timeline.player.change_speed(steps)
+        self.timeline.player.change_speed(steps, may_slow=not self.timeline.takes_moves)
         text = self._describe_playback()
         self.dialogs.show_status(text, until=lambda: self._describe_playback() != text)
         self._seek_and_paint(WORK_SECONDS)
 
     def _describe_playback(self) -> str:
         player = self.timeline.player
-        speed = f"{player.speed:g}x speed"
+        speed = f"at {player.speed:g}x speed"
+        if player.flight_seconds:
+            speed = f"in slow motion: a message travels for {player.flight_seconds:g} s"
         if self.timeline.follows:
-            return f"The past will play at {speed}."
-        return f"Playing at {speed}." if player.playing else f"Paused. Space will play at {speed}."
+            return f"The past will play {speed}."
+        return f"Playing {speed}." if player.playing else f"Paused. Space will play {speed}."
 
     def violation(self) -> None:
         """Go to the first violation and show its explanation."""
@@ -238,7 +263,7 @@ class SeekHandler(Handler):
         end = self.clock() + WORK_SECONDS
         timeline.play(elapsed, lambda: self.clock() > end)
         has_ended = was_playing and not timeline.player.playing
-        self.slow_motion.rejoin()
+        self.slow_motion.tick()
         if has_ended and timeline.verdict.violation is not None and not self._violation_shown:
             self.show_violation()
         if not self._reach_shown and (reach := timeline.describe_reach()):
@@ -352,6 +377,7 @@ class SeekHandler(Handler):
         selected = timeline.log.selection
         timeline.log.remember_place()
         timeline.halt()
+        self.slow_motion.is_going_to_arrival = False
         yield
         is_far = was_seeking or abs(timeline.log.seq - timeline.seq) > NEAR_ENTRIES
         if timeline.log.selection and is_far:  # of many steps, only the last is worth a replay

@@ -1,32 +1,30 @@
-"""Slows the live cluster down, stops it, and brings it back to full speed."""
+"""Slows the live cluster down, stops it, and lets any slow motion go on to the next arrival."""
 
 from typing import Final
 
 from paxos_tui.console.handlers.base import Handler
-
-FLIGHT_SECONDS: Final = (0.0, 1.0, 2.0, 4.0)
-"""The real seconds for which a message travels, at full speed and at each step of slow motion."""
+from paxos_tui.timeline.player import next_flight_seconds
 
 MESSAGE_SECONDS: Final = 6.0
 """Long enough to read the keys of slow motion."""
 
 
 class SlowMotion(Handler):
-    """Does what the keys of the playback mean in the present of a live cluster."""
+    """Does what the keys of the playback mean in slow motion."""
 
-    is_barred = False  # a gap is being made, whose faults must hit a message as it leaves
+    is_going_to_arrival = False  # it will stop by itself after the next arrival or loss
 
     def change_speed(self, steps: int) -> None:
         """Go to the next higher speed, or the next lower one if `steps` is negative."""
         pace = self.timeline.pace
         if pace is None:
             self.dialogs.warn("An attached cluster runs in real time, and cannot be slowed.")
-        elif self.is_barred:
+        elif self.viewer.is_making_gap:
             self.dialogs.warn("A gap is being made, which needs full speed.")
         else:
-            step = FLIGHT_SECONDS.index(pace.flight_seconds) - steps
-            seconds = FLIGHT_SECONDS[max(0, min(len(FLIGHT_SECONDS) - 1, step))]
+            seconds = next_flight_seconds(pace.flight_seconds, steps)
             if seconds != pace.flight_seconds:
+                self.timeline.player.set_slow_motion(seconds, speed=1.0)
                 pace.change(seconds, is_stopped=pace.is_stopped)
             self.dialogs.show_status(_describe_speed(seconds), seconds=MESSAGE_SECONDS)
             self.viewer.repaint()
@@ -38,6 +36,29 @@ class SlowMotion(Handler):
         pace.change(pace.flight_seconds, is_stopped=not pace.is_stopped)
         self.dialogs.clear_status()
 
+    def stop_after_next_arrival(self) -> None:
+        """Let the slow motion that has just gone on stop again after an arrival or a loss."""
+        self.is_going_to_arrival = True
+        self._has_arrived()  # earlier ones do not count
+
+    def tick(self) -> None:
+        """Stop if the arrival has come, and rejoin a stopped present that playback has reached."""
+        timeline = self.timeline
+        if timeline.is_still or not timeline.flight_seconds:
+            self.is_going_to_arrival = False
+        elif self.is_going_to_arrival and not timeline.is_landing and self._has_arrived():
+            self.is_going_to_arrival = False
+            stop = self.toggle_stop if timeline.follows else timeline.player.toggle
+            stop()
+        if timeline.is_stopped and timeline.player.playing and timeline.is_at_end:
+            timeline.halt()
+            timeline.go_to_now()
+            self.main.follow()
+
+    def _has_arrived(self) -> bool:
+        """Return whether a flight on the screen has ended since the last call."""
+        return self.timeline.flights is not None and self.timeline.log.ladder().pop_has_new_end()
+
     def end(self) -> bool:
         """Return to full speed; return whether the cluster was in slow motion."""
         pace = self.viewer.home.pace
@@ -45,14 +66,6 @@ class SlowMotion(Handler):
             return False
         pace.change(0.0)
         return True
-
-    def rejoin(self) -> None:
-        """Follow the present again if playback has reached it, and it stands still."""
-        timeline = self.timeline
-        if timeline.is_stopped and timeline.player.playing and timeline.is_at_end:
-            timeline.halt()
-            timeline.go_to_now()
-            self.main.follow()
 
 
 def _describe_speed(flight_seconds: float) -> str:

@@ -5,7 +5,7 @@ from typing import Final, NamedTuple
 
 from paxos_tui.console.actions import ACTIONS, CHART, NAVIGATION_KEYS, SECTIONS, Action
 from paxos_tui.console.keymap import Keymap, named_actions
-from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
+from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS, SELECTION_ACTIONS
 from paxos_tui.console.restrictions import help_text
 from paxos_tui.console.screens.footer_actions import shown_key
 from paxos_tui.console.settings import Settings
@@ -64,7 +64,7 @@ MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
     Mode.RECORDING: {
         ">": "Go to the next notable event",
         "<": "Go to the previous notable event",
-        "space": "Play or pause; + and - change the speed",
+        "space": "Play or pause; + and - change the speed, down to slow motion",
         "up down": "Step through the message log",
         "home end": "Go to the start, or to the end",
         "#": "Go to an instance, an event or a time",
@@ -154,7 +154,8 @@ def _all_keys(timeline: Timeline, keymap: Keymap) -> Iterator[Section]:
         own = {action.key_label: action.help for action in LAB_ACTIONS}
         rows = (*own.items(), *LAB_NAVIGATION_KEYS)
         yield _key_section("keys in the lab", _with_added_keys(rows, keymap))
-        actions = [action for action in ACTIONS if action.key_label not in own]
+        selecting = {action.key_label for action in SELECTION_ACTIONS}
+        actions = [action for action in ACTIONS if action.key_label not in {*own, *selecting}]
         taken = {keys.split()[0] for keys, _ in LAB_NAVIGATION_KEYS}
         navigation = [key for key in NAVIGATION_KEYS if key[0].split()[0] not in taken]
     for group, title in SECTIONS.items():

@@ -3,6 +3,7 @@
 from textual import events
 
 from paxos_engine.trace.view.resync import NOT_READ
+from paxos_tui.activity.intervals import Interval
 from paxos_tui.activity.series import MAX_SECONDS
 from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.console.actions import CHART
@@ -16,7 +17,8 @@ from paxos_tui.timeline.timeline import Timeline
 class ActivityStrip(DrawnLines):
     """Shows the last seconds of a live cluster, or else the whole run.
 
-    While the cursor follows a live cluster, the strip changes once a second.
+    While the cursor follows a live cluster, the strip changes once a second. In slow motion its
+    numbers follow the clock.
     """
 
     def __init__(self, glyphs: Glyphs) -> None:
@@ -49,9 +51,12 @@ class ActivityStrip(DrawnLines):
         # A live strip zooms out as the cursor falls behind, which must not change the numbers.
         is_zoomed_out = timeline.is_live and not window.is_recent
         second = int(timeline.view.now) if is_zoomed_out else None
-        if (key := (window, cursor, second, width, height)) != self._picture_key:
+        moment = (timeline.view.now, timeline.seq) if timeline.has_slow_motion else None
+        if (key := (window, cursor, second, moment, width, height)) != self._picture_key:
             self._picture_key = key
             reading = None if second is None else window.second_at(timeline.activity, second)
+            if moment is not None:
+                reading = _reading_in_slow_motion(timeline)
             self._picture = ActivityStripPicture(window, width, cursor, self._glyphs, reading)
             self._lines = self._picture.lines(height, CHART.key_label)
             self.refresh_changed()
@@ -86,3 +91,12 @@ class ActivityStrip(DrawnLines):
             self.post_message(Do("time.moment", ActivityWindow.moment_of(interval)))
         elif event.x >= strip_cells(self.size.width):
             self.post_message(Do(CHART.name))
+
+
+def _reading_in_slow_motion(timeline: Timeline) -> Interval:
+    """Return the answers of the last second, and the wait that the status line tells."""
+    view = timeline.view
+    reading = ActivityWindow.second_before(timeline.activity, view.now)
+    oldest = next(iter(view.pending.values()), None)
+    reading.longest = None if oldest is None else view.now - oldest.since
+    return reading

@@ -8,15 +8,15 @@ from rich.cells import cell_len
 from textual import events
 from textual.binding import Binding, BindingType
 
+from paxos_engine.ladder.order import MAX_OPEN_ROWS
 from paxos_engine.ladder.rows import FaultState, Row
 from paxos_engine.trace.view.resync import NOT_READ
-from paxos_engine.wire.pace import FLIGHT, REACTION
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.console.widgets.ladder_lines import LadderLine, RowRenderer
 from paxos_tui.folding.fold import Fold, RowOrFold
-from paxos_tui.folding.lines import row_at
+from paxos_tui.folding.lines import SEQ, row_at
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.headings import pane_heading
 from paxos_tui.picture.log_legend import ARROW_ENDS, heading_texts, signs_in
@@ -60,6 +60,7 @@ class LadderPane(Drawn, can_focus=True):
     spec = ViewSpec()
     is_low = False  # whether the terminal has few rows
     is_zoomed = False
+    leaves_out_rows = False  # between those on the screen, or among those in flight
     legend: str | None = None  # replaces the usual signs and keys in the heading
     glyphs: Glyphs = GLYPHS
 
@@ -84,7 +85,7 @@ class LadderPane(Drawn, can_focus=True):
             log.resize(self._height, keeps_lines=log.selection is not None)
         elif log.is_folded and timeline.is_seeking and not log.selection:
             return  # the page stays until a jump has arrived
-        elif _is_landing(timeline, self._height):
+        elif timeline.is_landing:
             return  # a frame now would show the answers of only some receivers
         self._painted = timeline, columns
         ladder = log.ladder()
@@ -92,7 +93,7 @@ class LadderPane(Drawn, can_focus=True):
         versions = (timeline.latest_ladder.version, timeline.view.incidents.version)
         at = row_at(ladder.rows, log.seq)
         trouble = Trouble.of(timeline.view, ladder.rows[at].setting if at >= 0 else FaultState())
-        key = (ladder, ladder.version, versions, display_key, trouble, timeline.slow_now)
+        key = (ladder, ladder.version, versions, display_key, trouble, timeline.flights)
         if key == self._painted_key:
             return  # the common case: heartbeats add no rows
         self._painted_key = key
@@ -130,12 +131,18 @@ class LadderPane(Drawn, can_focus=True):
         painter.opened = log.opened
         painter.trouble = trouble
         painter.is_preview = timeline.view.is_preview
-        painter.slow_now = timeline.slow_now
+        painter.flights = timeline.flights
+        self.leaves_out_rows = False
         if log.is_folded and not log.filter_text:
             painter.is_quiet = lambda row: log.is_load(row) and not log.opened
             if timeline.is_flowing:
                 return self._last(painter, reversed(log.last_page()), height)
             return _paused_page(painter, log, height)
+        if painter.flights is not None:
+            newest = list(islice(filter(log.shows, reversed(log.lines())), MAX_OPEN_ROWS))
+            kept = _keep_travelling(painter, newest, height)
+            self.leaves_out_rows = kept is not None
+            return self._last(painter, kept or newest, height)
         if timeline.follows:
             return self._last(painter, filter(log.shows, reversed(log.lines())), height)
         rows = log.shown_lines()
@@ -191,7 +198,7 @@ class LadderPane(Drawn, can_focus=True):
             if isinstance(row, Fold):
                 lines += painter.row(row)
                 continue
-            moving = painter.slow_now if painter.slow_now and row.has_flight else None
+            moving = None if painter.flights is None else painter.progress_of(row)
             state = (row.what, row.why, row.state, painter.trouble.began_with(row), moving)
             known = before.get(row.seq)
             # Another branch of a lab has other rows with the same `seq`.
@@ -278,14 +285,19 @@ class LadderPane(Drawn, can_focus=True):
         self.post_message(Do(name, *args))
 
 
-def _is_landing(timeline: Timeline, row_count: int) -> bool:
-    """Return whether messages of the newest rows are just arriving, in slow motion."""
-    now = timeline.slow_now
-    if now is None or timeline.is_stopped:
-        return False
-    rows = islice(reversed(timeline.latest_ladder.rows), row_count)
-    flying = (it for row in rows for it in row.messages if not (it.fate or it.delayed))
-    return any(0 <= now - message.t - FLIGHT < REACTION for message in flying)
+def _keep_travelling(
+    painter: RowRenderer, newest_first: Sequence[RowOrFold], height: int
+) -> list[RowOrFold] | None:
+    """Return the rows whose messages travel, and as many of the newest others as fit.
+
+    Return None if the newest rows include all that travel anyway.
+    """
+    travelling = [row for row in newest_first if painter.progress_of(row)]
+    if not any(map(painter.progress_of, newest_first[height:])):
+        return None
+    others = [row for row in newest_first if not painter.progress_of(row)]
+    room = max(0, height - len(travelling))
+    return sorted([*travelling, *others[:room]], key=SEQ, reverse=True)
 
 
 def _paused_page(painter: RowRenderer, log: TimelineLog, height: int) -> list[LadderLine]:
@@ -351,6 +363,8 @@ def _heading(
         right = "cleared  escape shows all"
     elif timeline.view.is_preview:
         right = f"? may change: earlier rows are {NOT_READ}"
+    elif pane.leaves_out_rows:
+        right = "some rows give way to those in flight"
     elif pane.legend is not None:
         right = pane.legend
     else:

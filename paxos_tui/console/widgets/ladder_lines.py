@@ -10,7 +10,7 @@ from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.folds import draw_fold
 from paxos_tui.picture.parts import CHANGED, Glyphs, Part
-from paxos_tui.picture.rows import draw, draw_message, quieter
+from paxos_tui.picture.rows import Flights, draw, draw_message, quieter
 from paxos_tui.picture.trouble import NO_TROUBLE
 from paxos_tui.text import counted
 
@@ -33,7 +33,7 @@ class RowRenderer:
     opened: Sequence[Fold] = ()  # their rows get a bar in the margin
     trouble = NO_TROUBLE  # at the cursor
     is_preview = False  # earlier events may yet regroup its rows, and add remarks
-    slow_now: float | None = None  # the time, if messages are drawn on their way
+    flights: Flights | None = None  # in slow motion
 
     def __init__(
         self,
@@ -65,7 +65,7 @@ class RowRenderer:
             messages = list(row.until(self.seq))
             for message in messages[: self._max_messages]:
                 message_parts = draw_message(
-                    row, message, self.columns, self.seq, self._glyphs, self.slow_now
+                    row, message, self.columns, self.seq, self._glyphs, self.flights
                 )
                 yield LadderLine(row.seq, tuple(message_parts))
             if len(messages) > self._max_messages:
@@ -82,13 +82,19 @@ class RowRenderer:
             first, *parts = draw_fold(row, columns, self._glyphs, self.trouble)
         else:
             first, *parts = draw(
-                row, columns, self._acceptors, at, self._glyphs, self.trouble, self.slow_now
+                row, columns, self._acceptors, at, self._glyphs, self.trouble, self.flights
             )
         if self.is_preview:
             parts.append(PREVIEW_MARK)
         if any(fold.covers(row.seq) for fold in self.opened):
             first = Part(self._glyphs.alive + first.text[1:], first.paint)
         return [first, *parts]
+
+    def progress_of(self, row: RowOrFold) -> tuple[float, ...]:
+        """Return how far those of a row's messages have come that are seen to travel."""
+        if not self.flights or isinstance(row, Fold):
+            return ()
+        return tuple(self.flights[it.ident] for it in row.messages if it.ident in self.flights)
 
     def _is_new(self, row: RowOrFold) -> bool:
         if isinstance(row, Fold) or self.changed_after >= self.seq:

@@ -59,10 +59,10 @@ class TopLine(Line):
         elif timeline.is_live and not timeline.is_now:
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))
             hints.append(Part("End returns to the present", "dim"))
-        if timeline.is_slow:
+        if timeline.is_slow or timeline.flights is not None:
             signals.append(_slow_motion(timeline))  # of all signals, it gives way last
-        if timeline.slow_now is not None:
-            space = "goes on" if timeline.is_stopped else "stops"
+        if timeline.flights is not None:
+            space = "goes on" if timeline.is_still else "stops"
             hints.append(Part(f"space {space}  + faster", "dim"))
         if timeline.rules.is_user_code:
             signals.append(Part(" YOUR CODE ", "doubt"))
@@ -130,7 +130,9 @@ def title_and_verdict(title: str, verdict: SafetyVerdict, width: int) -> tuple[P
 
 def _slow_motion(timeline: Timeline) -> Part:
     state = "STOPPED" if timeline.is_stopped else "SLOW MOTION"
-    clock = "" if timeline.slow_now is None else f" {timeline.slow_now:.3f} s"
+    if timeline.flights is not None and not timeline.follows:
+        state = "PAUSED" if timeline.is_still else "SLOW MOTION"
+    clock = "" if timeline.flights is None else f" {timeline.view.now:.3f} s"
     return Part(f" {state}{clock} ", "doubt")
 
 

@@ -38,6 +38,8 @@ class Progress(Line):
         count = f"event {timeline.position:,}{doubt} of {timeline.count:,}{doubt}"
         count += " so far" if growing else ""
         speed = f"  {timeline.player.speed:g}x" if playing or timeline.player.speed != 1 else ""
+        if timeline.player.flight_seconds:
+            speed = "  slow"
         foot = f"  {timeline.view.now:.3f} s{speed}  "
         state = f"{glyph} {state}  " if width >= WIDE else f"{glyph} "
         head = [Part(state, "primary" if playing else "strong"), Part(count)]

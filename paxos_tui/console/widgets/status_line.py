@@ -7,7 +7,7 @@ from typing import Final
 from rich.cells import cell_len
 from rich.text import Text
 
-from paxos_engine import ClusterView, words
+from paxos_engine import words
 from paxos_engine.trace.pending import PendingCommand
 from paxos_engine.why.waits import oldest_blocked
 from paxos_tui.console.restrictions import refusal
@@ -104,7 +104,7 @@ class StatusLine(Line):
             lines = self._message_lines(message, width)
             if timeline.has_clock and spec.has_elections:
                 hint = [SHORT_HELP_HINT] if needs_hint else []
-                _add_summary(lines, timeline.view, hint, width, min_lines)
+                _add_summary(lines, timeline, hint, width, min_lines)
             parts = lines[0] if len(lines) == 1 else [Part(" "), _quoted(message)]
         if len(lines) < min_lines:
             lines.append([])
@@ -161,17 +161,27 @@ def _shows_help_hint(status: list[Part], width: int) -> bool:
 
 
 def _add_summary(
-    lines: list[list[Part]], view: ClusterView, hint: list[Part], width: int, min_lines: int
+    lines: list[list[Part]], timeline: Timeline, hint: list[Part], width: int, min_lines: int
 ) -> None:
     """Add the cluster's state to a message: with a hint, a result or an outage, or if it fits."""
-    ways = [_spaced([*sentences, *hint]) for sentences in cluster_summaries(view)]
+    ways = [_spaced([*sentences, *hint]) for sentences in _summaries(timeline)]
     room = width - width_of(lines[-1]) if len(lines) >= min_lines else 0
     if fitting := next((way for way in ways if width_of(way) <= room), None):
         lines[-1] += [Part(" "), *fitting]
     elif hint:
         lines.append(next((way for way in ways if width_of(way) <= width), _spaced(hint)))
-    elif lines[-1][-1].paint == "result" or current_outage(view):
+    elif ways[0] and (lines[-1][-1].paint == "result" or current_outage(timeline.view)):
         lines.append(ways[0])
+
+
+def _summaries(timeline: Timeline) -> list[list[Part]]:
+    """Return ever shorter ways to tell the state, unless a message may be about a later moment."""
+    if timeline.is_live and not timeline.is_now:
+        return [[]]
+    summaries = list(cluster_summaries(timeline.view))
+    if timeline.is_behind_faults:  # only for a frame or two, so blanks keep the layout still
+        return [[Part(" " * _width(summary))] for summary in summaries]
+    return summaries
 
 
 def _split_long(sentences: Iterable[Part], width: int) -> Iterator[Part]:

@@ -137,6 +137,7 @@ def test_zooming_out_keeps_the_numbers_at_the_cursor(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(ActivityStrip, "refresh_changed", Mock())
     entries = RunBuilder().command(1.1, 0.002).command(1.2, 0.002).command(60, 0.002).entries
     timeline = Mock(activity=series_of(entries), is_live=True, follows=False)
+    timeline.has_slow_motion = False
     timeline.revealed_seconds = None
     timeline.view.is_preview = False
     timeline.view.now = 1.5

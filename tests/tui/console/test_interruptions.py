@@ -21,7 +21,7 @@ DISK_FULL = OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
 def submitted_per_frame(rate: float, times: list[float]) -> list[int]:
     cluster = Mock(unanswered=0)
-    viewer = Mock()
+    viewer = Mock(is_making_gap=False)
     viewer.runner.clock.return_value = 0.0
     viewer.runner.process_cpu_clock.return_value = 0.0
     viewer.home = Mock(lag=0.0, latest=ClusterView(), pace=None, is_slow=False)

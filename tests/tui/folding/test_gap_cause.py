@@ -33,7 +33,7 @@ async def test_the_lost_accept_comes_first_until_another_command_is_typed(shape,
     with cluster:
         cluster.submit("work-1")
         await asyncio.sleep(1)
-        filled, opened_seq = await make_gap(cluster, found=found)
+        filled, _, opened_seq = await make_gap(cluster, found=found)
         await asyncio.sleep(2)
         cluster.submit("set later 1")
         await asyncio.sleep(0.5)

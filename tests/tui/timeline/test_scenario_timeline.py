@@ -34,7 +34,7 @@ async def test_a_scenario_is_narrated_line_by_line_and_ends_with_its_outcome() -
         title, question = console.narration().splitlines()
         assert title == "S07  Filling a gap discovers a value  0 of 7"
         assert question.endswith("May a leader just write a no-op there?")
-        assert "0.001x" in console.progress()
+        assert "slow" in console.progress()
         assert "other rules" in console.footer()
         for number, line in enumerate(run.narration.lines, 1):
             await console.press("greater_than_sign")
@@ -130,10 +130,10 @@ async def test_what_only_the_clients_history_shows_is_told_at_its_last_evidence(
 
 @pytest.mark.parametrize(
     ("name", "wrong", "speed"),
-    [("S07", False, 0.001), ("S08", False, 0.05), ("S02", False, 1.0), ("S22", True, 4.0)],
+    [("S07", False, None), ("S08", False, None), ("S02", False, 1.0), ("S22", True, 4.0)],
 )
 def test_a_play_takes_some_seconds_however_long_its_virtual_time_is(
-    name: str, wrong: bool, speed: float
+    name: str, wrong: bool, speed: float | None
 ) -> None:
     assert narrated(name, wrong=wrong).speed == speed
 

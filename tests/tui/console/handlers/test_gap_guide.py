@@ -22,15 +22,15 @@ async def guides_at_each_event(config, *, found):
     reader = cluster.trace.reader(limit=1_000_000)
     with cluster:
         await asyncio.sleep(0.5)
-        filled, opened_seq = await make_gap(cluster, found=found)
+        gap = await make_gap(cluster, found=found)
         await asyncio.sleep(1)
         entries = list(reader.drain(1_000_000))
     failed_seq = next(it.seq for it in entries if isinstance(it.event, ev.Failed | ev.Crashed))
     guides = []
     for timeline in growing(entries, step=1):
-        guide = gap_guide(timeline, filled, opened_seq, "down")
+        guide = gap_guide(timeline, gap, "down")
         pane = text_of(*gap_lines(timeline.view, width=400, height=1))
-        is_open = bool(re.search(rf"#{filled.instance} (open|to #\d+ L\d lacks)", pane))
+        is_open = bool(re.search(rf"#{gap.filled.instance} (open|to #\d+ L\d lacks)", pane))
         assert ("is open" in guide) == is_open, (guide, pane)
         assert "failed" not in guide or timeline.seq >= failed_seq
         guides.append(guide)

@@ -31,7 +31,7 @@ async def test_q_asks_about_a_typed_command_until_it_is_answered(caplog):
 
 async def test_pasted_commands_count_before_they_are_submitted_and_are_logged(caplog):
     async with open_console((80, 24)) as console:
-        console.app.handlers.submit.is_held = True
+        console.app.viewer.is_making_gap = True
         console.press_at_once("s")
         console.app.post_message(events.Paste("incr n\n" * 3))
         console.press_at_once("\r")

@@ -3,50 +3,26 @@
 import asyncio
 import random
 import re
-from contextlib import asynccontextmanager
 
 import pytest
 
-from paxos_engine import ClusterConfig, Ladder, LinkFaults, read_trace
+from paxos_engine import Ladder, LinkFaults, read_trace
 from paxos_engine.ladder.labels import row_label
-from paxos_engine.roles.events import Delayed, Delivered, Lost
+from paxos_engine.roles.events import Delayed, Delivered, Lost, Sent
+from paxos_engine.roles.messages import CatchUpRequest
+from paxos_tui.console.widgets.status_line import StatusLine
 from paxos_tui.web.buttons import button_bar
 from paxos_tui.web.protocol import MAX_BUTTONS
-from tests.tui.driving import open_console
+from tests.tui.arrows import Arrows
+from tests.tui.driving import lines_of
+from tests.tui.slow_driving import is_flying, real_time, row_with, slow_console, submit_until_flying
 from tests.virtual_time import current_runner
 
 UNTRUE = re.compile(r"\blate\b|later|waited|again|ADVERSARY|outage")
 
 
-@asynccontextmanager
-async def slow_console(**config):
-    """Open a console in slow motion. Its client has a session, and the next instance is #3."""
-    async with open_console((80, 24), ClusterConfig(past_bytes=1 << 24, **config)) as console:
-        await console.submit("set a 0")
-        await console.wait_for_answers(1)
-        await console.press("minus")
-        yield console
-
-
-def row_with(console, label):
-    return next((line for line in console.ladder() if label in line), "")
-
-
-def is_flying(console, label):
-    return bool(re.search("[▷◁]", row_with(console, label)))
-
-
-async def submit_until_flying(console, label):
-    await console.submit("set x 1")
-    await console.until(lambda: is_flying(console, label))
-
-
 def labels(rows):
     return [" ".join(part.text for part in row_label(row, 5)) for row in rows]
-
-
-def real_time():
-    return asyncio.get_running_loop().time()
 
 
 @pytest.mark.parametrize(
@@ -121,13 +97,144 @@ async def test_the_log_waits_until_all_receivers_have_had_their_turn(monkeypatch
 
 
 @pytest.mark.slow
-async def test_a_retry_is_seen_to_travel_in_the_row_of_the_earlier_tries():
+async def test_each_try_travels_in_a_row_of_its_own_and_away_from_its_sender(monkeypatch):
     async with slow_console() as console:
+        arrows = Arrows(console, monkeypatch)
         await console.press("1", "2", "3")
         await console.submit("set x 1")
         rows = console.app.timeline.latest_ladder.rows
-        await console.until(lambda: any("tries" in it for it in labels(rows) if "accept" in it))
-        await console.until(lambda: is_flying(console, "accept again"))
+        await console.until(lambda: sum("request again" in it for it in labels(rows)) == 3)
+        assert sum("accept again" in it for it in labels(rows)) >= 3
+        assert not re.search(r" \d+ tries", str(labels(rows)))
+        arrows.verify()
+
+
+async def test_an_accept_for_a_failed_acceptor_is_seen_to_travel():
+    async with slow_console() as console:
+        await console.press("1")
+        await submit_until_flying(console, "accept #3")
+        await console.press("space", "1", "space")
+        await console.until(lambda: row_with(console, "accept #3").count("▷") == 5)
+        await console.until(lambda: row_with(console, "accepted #3 by 5"))
+
+
+async def test_a_row_stays_on_the_screen_while_its_messages_travel():
+    async with slow_console() as console:
+        await submit_until_flying(console, "accept #3")
+        await console.press("space", *"1122334455112233")
+        assert "accept #3" in console.ladder()[0]
+        assert "A3 is back" in console.ladder()[-1]
+        assert "some rows give way" in console.screen()
+        await console.press("space")
+        await console.until(lambda: row_with(console, "accepted #3"))
+        assert "some rows give way" not in console.screen()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fate", ["answered", "lost"])
+async def test_the_clock_does_not_wait_for_a_poll(fate, monkeypatch):
+    async with slow_console() as console:
+        await console.press("plus", *"12345", *(["p"] if fate == "lost" else []))
+        await asyncio.sleep(3)
+        await console.press("minus")
+        reader = console.cluster.trace.reader()
+        arrows = Arrows(console, monkeypatch)
+        await asyncio.sleep(15)
+        sent = [it.event for it in reader.drain() if type(it.event) is Sent]
+        assert any(type(it.body) is CatchUpRequest for it in sent)
+        assert not row_with(console, "asks for")
+        arrows.verify()
+
+
+@pytest.mark.slow
+async def test_the_chart_tells_the_wait_that_the_status_line_tells():
+    async with slow_console() as console:
+        await console.press("1", "2", "3")
+        await console.submit("set x 1")
+        await console.wait_for_status("has waited 0.4 s")
+        while "has waited 0.7 s" not in console.status():
+            told = float(re.search(r"has waited ([\d.]+) s", console.status())[1])
+            number, unit = re.search(r"([\d.]+) (m?s) wait", console.screen()).groups()
+            assert float(number) / (1000 if unit == "ms" else 1) == pytest.approx(told, abs=0.051)
+            await console.next_frame()
+        await console.press("r")
+        await console.wait_for_answers(2)
+        await console.next_frame()
+        assert re.search(r"(?s) [12] answers?/s.* no wait", console.screen())
+
+
+@pytest.mark.parametrize("seconds", [33, pytest.param(1_033, marks=pytest.mark.slow)])
+async def test_rows_keep_their_milliseconds_and_their_labels(seconds):
+    async with slow_console() as console:
+        await console.press("plus")
+        console.app.timeline.pace._now += seconds
+        await asyncio.sleep(2)
+        await console.press("minus")
+        await console.submit("set x 1")
+        await console.wait_for_answers(2)
+        await console.next_frame()
+        times = [line.split()[0] for line in console.ladder()[-4:]]
+        assert all(re.fullmatch(r"\d+\.\d{3}", time) for time in times)
+        assert len(set(times)) == 4
+        assert "by 5 of 5 [CHOSEN]" in console.ladder()[-2]
+
+
+@pytest.mark.slow
+async def test_a_promise_gives_up_its_count_before_the_value_that_it_reports():
+    async with slow_console() as console:
+        await console.submit("set w 12")
+        await console.until(lambda: is_flying(console, "accept #3"))
+        console.cluster.faults.partition([["L1"]])
+        await console.until(lambda: is_flying(console, "accepted #3"))
+        await console.press("p")
+        await console.until(lambda: not is_flying(console, "accepted #3"))
+        await console.press("h")
+        await console.until(lambda: row_with(console, "L1 leads"))
+        assert row_with(console, "reports").rstrip(" …").endswith("reports #3 set w 12")
+
+
+@pytest.mark.parametrize(
+    ("before", "key", "untrue"),
+    [
+        ((), "p", "L2 is primary|L2 primary"),
+        (("1",), "1", "A1 is down|A1 down"),
+        (("1", "2", "3"), "3", "No quorum"),
+    ],
+)
+async def test_the_status_line_joins_no_key_with_the_state_before_it(
+    before, key, untrue, monkeypatch
+):
+    async with slow_console() as console:
+        await console.press("space", *before)
+        painted = []
+        show = StatusLine.show
+
+        def show_and_note(line, *args, **options):
+            show(line, *args, **options)
+            painted.append(" ".join(lines_of(line)) + str(line._wrapped))
+
+        monkeypatch.setattr(StatusLine, "show", show_and_note)
+        await console.press(key)
+        await asyncio.sleep(0.3)
+        told = [text for text in painted if console.last_message()[:12] in text]
+        assert len(told) > 1
+        assert not any(re.search(untrue, text) for text in told)
+        assert "primary." in told[-1]
+
+
+async def test_the_status_line_joins_no_key_with_the_past():
+    async with slow_console() as console:
+        await console.press("space", "p", "up", "up")
+        assert console.view.primaries == ["L2"]
+        assert console.status().strip() == "L2, the primary, failed. Press p again to recover it."
+
+
+async def test_the_status_line_joins_no_answer_with_the_past():
+    async with slow_console() as console:
+        await submit_until_flying(console, "reply #3")
+        await console.press("home")
+        await console.wait_for_status("set x 1 -> ok")
+        assert "primary" not in console.screen().splitlines()[-2]
 
 
 async def test_what_a_paused_node_has_sent_arrives():
@@ -215,7 +322,10 @@ async def test_in_the_past_the_keys_set_the_playback_which_rejoins_a_stopped_pre
     async with slow_console() as console:
         await submit_until_flying(console, "accepted #3")
         await console.press("space", "up", "up", "minus")
-        assert console.last_message() == "Paused. Space will play at 0.5x speed."
+        assert (
+            console.last_message()
+            == "Paused. Space will play in slow motion: a message travels for 2 s."
+        )
         await console.wait_for_status("This is the past; the cluster is stopped.")
         await console.press("space")
         await console.until(lambda: console.app.timeline.follows)
@@ -231,8 +341,8 @@ async def test_in_the_past_the_keys_set_the_playback_which_rejoins_a_stopped_pre
     [
         (["up"], "Paused.", "end"),
         (["up"], "Paused.", "space"),
-        (["home", "space"], "Playing at", "space"),
-        (["home", "space"], "Playing at", "end"),
+        (["home", "space"], "Playing in", "space"),
+        (["home", "space"], "Playing in", "end"),
     ],
 )
 async def test_what_a_speed_key_says_of_the_playback_goes_when_that_changes(
@@ -265,7 +375,7 @@ async def test_a_gap_is_made_at_full_speed():
         assert "back at full speed" in console.status()
         await console.press("minus")
         assert console.last_message() == "A gap is being made, which needs full speed."
-        await console.wait_for_status("is open")
+        await console.wait_for_status("is found later")
         await console.press("end", "minus")
         assert "SLOW MOTION" in console.top()
 
@@ -301,7 +411,28 @@ async def test_a_phone_has_buttons_for_slow_motion():
 
 WALK_KEYS = (
     *("minus", "minus", "minus", "plus", "space", "space", "space", "up", "end", "end"),
-    *("1", "2", "3", "p", "r", "a", "x", "h", "v", "n", "w", "at", "E", "escape", "s", "s", "C"),
+    *("full_stop", "full_stop", "up", "up", "right", "comma", "space", "L", "percent_sign"),
+    *(
+        "1",
+        "2",
+        "3",
+        "p",
+        "r",
+        "a",
+        "x",
+        "h",
+        "v",
+        "n",
+        "w",
+        "L",
+        "percent_sign",
+        "at",
+        "E",
+        "escape",
+        "s",
+        "s",
+        "C",
+    ),
 )
 
 
@@ -309,10 +440,11 @@ WALK_KEYS = (
 @pytest.mark.parametrize(
     "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(2, 30))]
 )
-async def test_after_a_walk_among_the_fault_keys_the_cluster_is_safe_and_answers(seed, tmp_path):
+async def test_a_walk_among_the_fault_keys_is_safe_and_truly_drawn(seed, tmp_path, monkeypatch):
     rng = random.Random(seed)
     async with slow_console(seed=seed, data_dir=tmp_path if seed % 2 else None) as console:
         cluster = console.cluster
+        arrows = Arrows(console, monkeypatch)
         times = []
         for key in rng.choices(WALK_KEYS, k=50):
             await console.press(key)
@@ -323,6 +455,12 @@ async def test_after_a_walk_among_the_fault_keys_the_cluster_is_safe_and_answers
             await asyncio.sleep(rng.choice([0, 0, 0.3, 1.2]))
             times.append(cluster.now)
         assert times == sorted(times)
+        await console.press("escape", "end", "minus", "number_sign")
+        await console.type(f"{rng.choice(times[:25]):.3f}s")
+        await console.press("space")
+        await asyncio.sleep(25)
+        arrows.verify()
+        assert arrows.checked.keys() == {"present", "playback"}
         await console.press("escape", "end", "r", "plus", "plus", "plus")
         cluster.faults.clear()
         answer = cluster.submit("set z 1")

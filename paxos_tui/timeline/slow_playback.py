@@ -1,0 +1,78 @@
+"""Slow motion for a run that has already happened.
+
+The events keep their order and their times. An arrival waits until its message has travelled on
+the screen for one flight, however short its real journey was.
+"""
+
+from typing import Final, NamedTuple
+
+from paxos_engine import Entry, Ladder
+from paxos_engine.roles.events import Delivered, Lost, Refused, Sent
+from paxos_engine.wire.pace import FLIGHT, REACTION
+
+MAX_LEAD_SECONDS: Final = 0.02
+"""How far the clock may run ahead of a message that is seen to travel, such as a lost one.
+
+At full speed a loss is known before the next copy of a broadcast leaves, which must not wait.
+"""
+
+
+class _Flight(NamedTuple):
+    """A message on its way: when it left, on the run's clock and in flights on the screen."""
+
+    sent_at: float
+    shown_at: float
+
+
+class SlowPlayback:
+    """The rows of a slow playback, and the messages that are seen to travel.
+
+    Args:
+        ladder: the rows up to the cursor and no further, which this object goes on to build.
+    """
+
+    def __init__(self, ladder: Ladder) -> None:
+        ladder.show_each_try()
+        self.ladder = ladder
+        self._now = 0.0  # the time on the screen, counted in flights
+        self._flights: dict[str, _Flight] = {}  # by message id, oldest first
+        self._losses: dict[str, Entry] = {}  # by message id; shown when the flight ends
+
+    @property
+    def flights(self) -> dict[str, float]:
+        """For each message that travels, by its id, the part of its way that it has behind it."""
+        return {ident: self._now - flight.shown_at for ident, flight in self._flights.items()}
+
+    @property
+    def run_time(self) -> float | None:
+        """The time up to which the run may go on while messages travel; None if none does."""
+        oldest = next(iter(self._flights.values()), None)
+        if oldest is None:
+            return None
+        if self.ladder.is_slow:  # the clock crawled then, and a fault may have hit in mid-flight
+            return oldest.sent_at + (self._now - oldest.shown_at) * FLIGHT + REACTION
+        return oldest.sent_at + MAX_LEAD_SECONDS
+
+    def move_on(self, flights: float) -> None:
+        """Move all arrows by this part of a flight."""
+        self._now += flights
+        for ident, share in self.flights.items():
+            if share >= 1:
+                del self._flights[ident]
+                if loss := self._losses.pop(ident, None):
+                    self.ladder.apply(loss)
+
+    def holds_back(self, entry: Entry) -> bool:
+        """Return whether an entry is the arrival of a message that still travels."""
+        event = entry.event
+        return isinstance(event, Delivered | Refused) and event.message in self._flights
+
+    def apply(self, entry: Entry) -> None:
+        """Add the next entry to the rows."""
+        event = entry.event
+        if isinstance(event, Lost) and event.message in self._flights:
+            self._losses.setdefault(event.message, entry)
+            return
+        self.ladder.apply(entry)
+        if isinstance(event, Sent) and self.ladder.is_in_flight(event.message):
+            self._flights[event.message] = _Flight(entry.t, self._now)
