@@ -8,6 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Entry
+from paxos_engine.trace.value_text import with_typed_commands
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.reading import Reading
 from paxos_tui.console.handlers.slow_motion import SlowMotion
@@ -283,7 +284,9 @@ class SeekHandler(Handler):
             return
         from paxos_tui.console.screens.help import ViolationScreen  # noqa: PLC0415 - slow to import
 
-        self.dialogs.open(ViolationScreen(self.timeline.explanation))
+        has_store = self.timeline.header.has_store
+        lines = [with_typed_commands(line, has_store) for line in self.timeline.explanation]
+        self.dialogs.open(ViolationScreen(lines))
 
     def await_seek(self, retry: Callable[[], None]) -> bool:
         """Finish a pending seek, if that takes only a moment; return whether none is pending.

@@ -9,6 +9,7 @@ from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.widgets import Static
 
+from paxos_engine.trace.value_text import with_typed_commands
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.prose import readable
@@ -55,7 +56,8 @@ def _describe_run(timeline: Timeline) -> Iterator[Paragraph]:
     verdict = timeline.verdict
     chosen = counted(timeline.view.chosen_count, "instance")
     checked = f"{verdict.rules} invariants over {timeline.indexed_count:,} events; {chosen} chosen"
-    yield "checked", [(verdict.label, "up" if verdict.is_good else "fault"), (checked, "plain")]
+    label = with_typed_commands(verdict.label, header.has_store)
+    yield "checked", [(label, "up" if verdict.is_good else "fault"), (checked, "plain")]
     if timeline.view.scope:
         yield "kept", [(timeline.view.scope, "plain")]
 

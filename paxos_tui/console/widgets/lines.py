@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from rich.cells import cell_len
 
 from paxos_engine import Header
+from paxos_engine.trace.value_text import with_typed_commands
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
@@ -49,7 +50,9 @@ class TopLine(Line):
     def show(self, timeline: Timeline, hidden: Sequence[str] = ()) -> None:
         """Update the line, always keeping the verdict; the nodes in `hidden` have no column."""
         width = self.size.width
-        title, verdict = title_and_verdict(timeline.title, timeline.verdict, width)
+        title, verdict = title_and_verdict(
+            timeline.title, timeline.verdict, width, has_store=timeline.header.has_store
+        )
         summary = Part(_cluster_summary(timeline.header), "plain")
         hints = [Part(f"{names(hidden)} not shown", "dim")] if hidden else []
         signals = [Part(f" {text} ", "doubt") for text in active_faults(timeline.view)]
@@ -110,9 +113,11 @@ class TopLine(Line):
         self.set_parts([number, title, Part(" " * (free - width_of([title]))), *right])
 
 
-def title_and_verdict(title: str, verdict: SafetyVerdict, width: int) -> tuple[Part, Part]:
+def title_and_verdict(
+    title: str, verdict: SafetyVerdict, width: int, *, has_store: bool = False
+) -> tuple[Part, Part]:
     """Fit both ends of the top line. A violation loses its details, then displaces the title."""
-    labels = [verdict.label]
+    labels = [with_typed_commands(verdict.label, has_store)]
     if verdict.violation is not None:
         labels.append(f"NOT SAFE: breaks '{verdict.violation.rule}'")
     labels = [visible(label) for label in labels]

@@ -22,7 +22,7 @@ from paxos_tui.cli import cli
 from paxos_tui.console.handlers.explain import explain_row
 from paxos_tui.console.screens.help import ViolationScreen
 from tests.runtime.driving import new_cluster
-from tests.tui.driving import finish, open_console, open_run, open_trace
+from tests.tui.driving import finish, open_console, open_run, open_trace, painted
 from tests.tui.lab_driving import open_lab
 
 TYPED = "del k v"
@@ -221,9 +221,10 @@ async def test_a_violation_names_the_typed_line():
     async with open_run(broken_run(), (200, 50)) as console:
         await console.press("end")
         await console.until(lambda: isinstance(console.app.screen, ViolationScreen))
+        assert forms_in(painted(console)) == {"del k"}
         await console.close()
         assert "WRONG" in console.screen()
-        assert forms_in(*console.ladder(), await console.why("enter")) == {"del k"}
+        assert forms_in(console.screen(), await console.why("enter")) == {"del k"}
 
 
 def test_a_sentence_of_the_checker_changes_only_in_its_commands():
