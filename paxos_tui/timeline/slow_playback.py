@@ -7,7 +7,7 @@ the screen for one flight, however short its real journey was.
 from typing import Final, NamedTuple
 
 from paxos_engine import Entry, Ladder
-from paxos_engine.roles.events import Delivered, Lost, Refused, Sent
+from paxos_engine.roles.events import BY_USER, Delivered, Lost, Refused, Sent
 from paxos_engine.wire.pace import FLIGHT, REACTION
 
 MAX_LEAD_SECONDS: Final = 0.02
@@ -70,7 +70,9 @@ class SlowPlayback:
     def apply(self, entry: Entry) -> None:
         """Add the next entry to the rows."""
         event = entry.event
-        if isinstance(event, Lost) and event.message in self._flights:
+        if isinstance(event, Lost) and event.reason == BY_USER:  # which hits in mid-flight
+            self._flights.pop(event.message, None)
+        elif isinstance(event, Lost) and event.message in self._flights:
             self._losses.setdefault(event.message, entry)
             return
         self.ladder.apply(entry)

@@ -192,6 +192,21 @@ async def test_a_fault_in_mid_flight_is_played_in_mid_flight():
         assert is_flying(console, "accept #3")
 
 
+@pytest.mark.slow
+async def test_what_the_user_has_lost_travels_no_further():
+    async with slow_console() as console:
+        await submit_until_flying(console, "accept #3")
+        await asyncio.sleep(0.3)
+        await console.press("L")
+        await console.go_up_to("accept #3")
+        await console.press("space")
+        await console.until(lambda: is_flying(console, "accept #3"))
+        began = real_time()
+        await console.until(lambda: row_with(console, "the user loses"))
+        assert real_time() - began < 0.6
+        assert "all lost" in row_with(console, "accept #3")
+
+
 async def test_the_past_plays_at_the_speed_at_which_the_present_was_left():
     async with slow_console() as console:
         await console.press("up", "plus", "plus", "end", "minus", "up")
