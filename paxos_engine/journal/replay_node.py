@@ -8,11 +8,13 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from typing import Any, SupportsIndex
 
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.node.inputs import Input, Order, RoleCall, Turn
 from paxos_engine.node.node import CRASHES, Node
 from paxos_engine.roles.assembly.clone import clone
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.effects import Record, Role
 from paxos_engine.roles.events import Event
 from paxos_engine.roles.messages import Envelope
@@ -201,6 +203,12 @@ class ReplayNode:
         copied._transport.next_id = next_id
         copied._inbox.extend(inbox)
         return copied
+
+    def __reduce_ex__(self, protocol: SupportsIndex) -> str | tuple[Any, ...]:
+        """Keep a variant's node out of packed checkpoints, where its copy would share closures."""
+        if isinstance(self._run_config.shape.rules, Variant):
+            return lambda: self, ()  # packing only refers to a function
+        return super().__reduce_ex__(protocol)
 
     def copy(self) -> ReplayNode:
         """Return an independent copy."""

@@ -33,7 +33,12 @@ from paxos_engine.scenarios.lab_world import missing_rules
 from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
 from paxos_engine.scenarios.parser import ScenarioError, parse_scenario, read_scenario
-from paxos_engine.scenarios.runner import MAX_ENTRIES, scenario_origin, source_origin
+from paxos_engine.scenarios.runner import (
+    MAX_ENTRIES,
+    scenario_origin,
+    source_origin,
+    uncopied_origin,
+)
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.scenarios.variant_file import load_variant
@@ -589,6 +594,19 @@ class VariantLab(Lab):
 def origin_of(lab: Lab) -> Origin:
     """Return where a lab begins. This is no property, because those of `Lab` are public."""
     return lab._origin  # noqa: SLF001
+
+
+def played_uncopied(lab: Lab, moves: Iterable[str]) -> Lab:
+    """Make `moves` from the origin of `lab`, on nodes that were never copied; only read the result.
+
+    Raises:
+        LabError: a move is impossible there.
+    """
+    fresh = copy.copy(lab)
+    play = fresh._play = Playthrough(uncopied_origin(lab._origin), lab._play.first_rule)  # noqa: SLF001
+    for move in moves:
+        play.advance(move, by_content=True)
+    return fresh
 
 
 def _load(file: str) -> RuleSet:

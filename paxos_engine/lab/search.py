@@ -8,7 +8,7 @@ from typing import Final, Literal
 
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.lab.lab import Lab
-from paxos_engine.lab.shrink import Finding, client_violation, shrink, violation_of
+from paxos_engine.lab.shrink import Finding, client_violation, confirm, shrink, violation_of
 from paxos_engine.lab.takeovers import play_random_branch
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
@@ -144,7 +144,10 @@ def _search(
         if found is None:
             yield progress
             continue
+        confirmed = None
         for shorter in shrink(start, found):
+            if start.rules.is_variant and shorter != confirmed:
+                confirm(start, confirmed := shorter)
             finding = replace(shorter, moves=switch + shorter.moves)
             progress = replace(
                 progress,

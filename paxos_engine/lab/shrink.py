@@ -13,10 +13,11 @@ from typing import Final
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.lab.choices import move_for
-from paxos_engine.lab.lab import Lab
+from paxos_engine.lab.lab import Lab, played_uncopied
 from paxos_engine.lab.moves import actions_of, parse_line
 from paxos_engine.roles.events import Violation
 from paxos_engine.scenarios.actions import MessageAction
+from paxos_engine.simulation.cut import LabError
 
 MAX_REPLAYS: Final = 400
 """The maximum number of candidates that shrinking replays."""
@@ -42,6 +43,24 @@ def client_violation(lab: Lab) -> Violation | None:
     with contextlib.suppress(NotDecided):
         return lab.linearizability()
     return None
+
+
+def confirm(start: Lab, finding: Finding) -> Lab:
+    """Return a lab in which nodes that were never copied have played a finding from `start`.
+
+    Raises:
+        LabError: they do not break its rule, so it rests on a wrong copy of a variant's node.
+    """
+    rule = finding.violation.rule
+    with contextlib.suppress(LabError):
+        lab = played_uncopied(start, (*start.moves, *finding.moves))
+        broken = [*lab.violations, *lab.checker.leads, client_violation(lab)]
+        if any(violation and violation.rule == rule for violation in broken):
+            return lab
+    raise LabError(
+        f'{start.wrong_rule} cannot be judged: copies of its nodes break "{rule}", but nodes that'
+        " were never copied do not. It may keep state outside a node, or use `is` or `id`"
+    )
 
 
 def shrink(start: Lab, finding: Finding) -> Iterator[Finding]:

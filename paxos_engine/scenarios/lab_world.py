@@ -84,7 +84,7 @@ class LabWorld(ScriptedWorld):
     """The cluster and network of the lab.
 
     Args:
-        cut: the state to begin with. It is copied.
+        cut: the state to begin with. It is copied, unless it is disposable.
         sinks: callbacks for each new trace entry.
         code: the user's own Paxos or variant, if moves may switch to it.
         checked: whether to check safety. A short look ahead saves the copy of the checker.
@@ -116,7 +116,7 @@ class LabWorld(ScriptedWorld):
         self.cluster.written_off = cut.written_off
         self.cluster.disk_delay = self.faults.disk_delay
         self.cluster.slow_disks = {name: self.faults.disk_delay_of(name) for name in cut.nodes}
-        self.cluster.resume(cut.nodes, cut.config.rules)
+        self.cluster.resume(cut.nodes, cut.config.rules, copies=not cut.is_disposable)
 
     def copy(self, sinks: Iterable[Sink] = (), *, checked: bool = True) -> LabWorld:
         """Return an independent copy that reports to other sinks."""
@@ -216,7 +216,8 @@ class LabWorld(ScriptedWorld):
             except VariantError as error:
                 return str(error)
             self.checker.judge_variant(votes_needed)
-        self.cluster.resume(self.cluster.states(), self.classes_of(rules))
+        copies = rules.is_variant and not self._cut.is_disposable
+        self.cluster.resume(self.cluster.states(), self.classes_of(rules), copies=copies)
         return ""
 
     def classes_of(self, rules: RuleSet) -> Rules:

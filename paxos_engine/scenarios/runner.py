@@ -19,6 +19,7 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.progress import Progress, reporting, stages
 from paxos_engine.roles.assembly.config import RIGHT
 from paxos_engine.roles.assembly.rule_set import RuleSet
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.revisions.selection import LEGACY_SCENARIO_REVISION
@@ -45,6 +46,7 @@ from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.nodes import SimulatedNodes
+from paxos_engine.simulation.past_cut import with_uncopied_nodes
 from paxos_engine.simulation.trial import describe_defects
 from paxos_engine.why.violation import find_causes
 
@@ -190,6 +192,30 @@ def pin_source(scenario: Scenario, progress: Progress | None = None) -> Scenario
     return _PinnedScenario(**values, origin=source_origin(scenario, progress=progress))
 
 
+def uncopied_origin(origin: Origin) -> Origin:
+    """Return an origin for a single use, in which no node of a variant has ever been copied."""
+    cut = origin.cut
+    start = origin.start
+    scenario = origin.scenario
+    if origin.past is not None or not isinstance(cut.config.rules, Variant):
+        cut = LabWorld(cut, (), None).cut(cut.checker)
+    elif scenario is None:
+        cut = built_in_origin(start, cut.config.rules).cut
+    else:
+        if isinstance(scenario, _PinnedScenario):
+            scenario = replace(scenario, origin=uncopied_origin(scenario.origin))
+        cut = scenario_origin(scenario, start.at, start.after, start.wrong).cut
+    return _disposable(replace(origin, cut=cut))
+
+
+def _disposable(origin: Origin) -> Origin:
+    """Give an origin, which nothing else uses, to one world. A journal's nodes are copies."""
+    cut = origin.cut
+    if origin.past is not None and isinstance(cut.config.rules, Variant):
+        cut = with_uncopied_nodes(origin.past, cut, origin.positions)
+    return replace(origin, cut=replace(cut, is_disposable=True))
+
+
 def scenario_files(scenario: Scenario) -> Iterator[Path]:
     """Yield the file of a scenario that has been played, and all that it starts from."""
     for _ in range(MAX_SOURCE_DEPTH + 1):
@@ -271,7 +297,7 @@ class _ScenarioRunner:
         if isinstance(scenario, _PinnedScenario):
             self._origin = scenario.origin
         elif scenario.start.source:
-            self._origin = source_origin(scenario, depth, cutting)
+            self._origin = _disposable(source_origin(scenario, depth, cutting))
         self._max_entries = MAX_ENTRIES
         if self._origin is None:
             plan = plan_of(scenario.start, self._rules.classes)

@@ -28,6 +28,7 @@ class RunCut:
         written_off: the leaders that are gone for good.
         checker: a checker that has seen all entries up to `seq`.
         sent: the earlier messages that can be delivered again.
+        is_disposable: whether only one world continues it, which then takes its roles uncopied.
     """
 
     config: ProtocolConfig
@@ -39,3 +40,4 @@ class RunCut:
     written_off: tuple[str, ...]
     checker: SafetyChecker
     sent: Sequence[Envelope]
+    is_disposable: bool = False

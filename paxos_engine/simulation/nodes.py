@@ -124,8 +124,8 @@ class SimulatedNodes:
             for name, node in self.nodes.items()
         }
 
-    def resume(self, states: Mapping[str, NodeState], rules: Rules) -> None:
-        """Replace the nodes with copies of `states` that follow `rules`.
+    def resume(self, states: Mapping[str, NodeState], rules: Rules, *, copies: bool) -> None:
+        """Replace the nodes with `states`, under `rules`. Only with `copies` do these stay usable.
 
         Earlier votes are unknown here, so from now on the caller has to publish `ValueChosen`.
         """
@@ -134,10 +134,11 @@ class SimulatedNodes:
         swaps = _replacements(old, self.shape) if rules != old.rules else None
         self._remembered.clear()
         for name, (node, disk, next_id, clock) in states.items():
+            role = node.role
             if swaps:
-                role = clone_replacing(node.role, swaps, _fresh_parts(self.shape, name))
-            else:
-                role = clone(node.role)
+                role = clone_replacing(role, swaps, _makers(self.shape, name))
+            if copies:  # even a new role, or it would change a global that holds its state too
+                role = clone(role)
             roles = itertools.chain([role], iter(self._factory(name, node.incarnation + 1), None))
             self.disks[name] = disk.copy(rules.recall())
             self.clocks[name] = replace(clock)
@@ -386,16 +387,18 @@ def describe_defect(error: Exception, rules: Rules) -> str:
     return str(error) if isinstance(error, RoleFailure) else f"{type(error).__name__}: {error}"
 
 
-def _fresh_parts(config: ProtocolConfig, name: str) -> list[object]:
-    """Return a new object of each class of a variant that a node uses; a variant may add state."""
+def _makers(config: ProtocolConfig, name: str) -> dict[type, Callable[[], object]]:
+    """Return how to make a node's role and its later parts, to which a variant may add state."""
     if not isinstance(config.rules, Variant):
-        return []
+        return {}
+    rules = config.classes
     role = config.make(name, 1)
-    if not isinstance(role, PaxosLeader):
-        return [role]
-    proposal = config.rules.leader_protocol(1, ZERO, role.quorums)
-    phase_one = config.rules.phase_one(ZERO, 1, role.quorums, "")
-    return [role, role.election, role.log, proposal, phase_one]
+    quorums = role.quorums if isinstance(role, PaxosLeader) else config.quorums
+    return {
+        type(role): lambda: role,
+        rules.leader_protocol: partial(rules.leader_protocol, 1, ZERO, quorums),
+        rules.phase_one: partial(rules.phase_one, ZERO, 1, quorums, ""),
+    }
 
 
 def _replacements(old: ProtocolConfig, new: ProtocolConfig) -> dict[Any, Any]:

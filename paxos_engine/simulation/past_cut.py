@@ -4,6 +4,7 @@ import math
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import cache
 from itertools import islice
 from typing import Final, NamedTuple
@@ -15,6 +16,7 @@ from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.durable import durable_records
 from paxos_engine.journal.past import MAX_WRITER_LAG, Past
 from paxos_engine.journal.replay import Hole, InputPosition, JournalReplay
+from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.progress import CHUNK, Progress
 from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.simulation.cut import LabError, RunCut
@@ -69,6 +71,20 @@ def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
         in_flight,
     )
     return PastCut(cut, replay.positions)
+
+
+def with_uncopied_nodes(past: Past, cut: RunCut, positions: Sequence[InputPosition]) -> RunCut:
+    """Return `cut` with new nodes, which have got all inputs up to `positions` themselves."""
+    nodes = {}
+    for index, name in enumerate(past.run_config.nodes):
+        node = ReplayNode(name, past.run_config)
+        last_block, count = positions[index]
+        for block in range(last_block + 1):
+            inputs = [item for receiver, item in past.read(block)[0] if receiver == index]
+            for item in inputs[: count if block == last_block else None]:
+                node.apply(item)
+        nodes[name] = cut.nodes[name]._replace(node=node.node)
+    return replace(cut, nodes=nodes)
 
 
 def network_at(past: Past, at: int, progress: Progress) -> tuple[int, NetworkState]:

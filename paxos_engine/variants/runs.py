@@ -5,11 +5,12 @@ from dataclasses import replace
 from typing import NamedTuple, Protocol
 
 from paxos_engine.explore.request import CampaignRequest
+from paxos_engine.lab.shrink import Finding, confirm
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Entry
 from paxos_engine.simulation.trial import run_plan
-from paxos_engine.variants.chains import ChainSearch
+from paxos_engine.variants.chains import ChainSearch, open_lab
 from paxos_engine.variants.scripts import Script, play_script
 
 
@@ -55,6 +56,14 @@ class ChainRun(NamedTuple):
         """See `Run`."""
         for lab in self.search.endings(RuleSet(rules.name, classes=rules), self.position):
             yield [*lab.history(), *lab.entries]
+
+    def confirmed_traces(self, variant: RuleSet, rule: str) -> Iterator[Sequence[Entry]]:
+        """Yield the traces with a warning about `rule`, as `confirm` plays them."""
+        start = open_lab(variant, self.search.start_of(self.position))
+        for ending in self.search.endings(variant, self.position):
+            for warning in (lead for lead in ending.checker.leads if lead.rule == rule):
+                lab = confirm(start, Finding(ending.moves, warning))
+                yield [*lab.history(), *lab.entries]
 
 
 class SeedRun(NamedTuple):

@@ -1,4 +1,4 @@
-"""Copies and compares the user's objects."""
+"""Copies and compares the user's objects, for the grader and for variants."""
 
 import contextlib
 import gc
@@ -6,10 +6,12 @@ import io
 import itertools
 import logging
 import pickle
+import sys
 import threading
 import weakref
 from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable, Hashable
+from copy import deepcopy
 from enum import Enum
 from functools import cache
 from types import (
@@ -23,9 +25,9 @@ from types import (
 )
 from typing import Any, Final, ParamSpec, TypeAliasType, TypeVar, TypeVarTuple
 
-from paxos_engine.grader.modules import is_built_in, is_importable
-
 ATOMS: Final = frozenset({NoneType, bool, int, float, str, bytes})
+
+CachedFunction: Final = type(cache(id))
 
 type Reduced = tuple[Any, ...]
 """What `__reduce__` returns: how to make an object, and then how to fill it."""
@@ -94,6 +96,27 @@ class ObjectCodec:
         """Return a new copy."""
         return self._unpickler(io.BytesIO(data)).load()
 
+    def rebuild(self, obj: Any, copy: Callable[[Any], Any], memo: dict[int, Any]) -> Any:
+        """Return a new object with a `copy` of each part. `memo` has the copies so far, by id."""
+        kind = type(obj)
+        memo.setdefault(id(memo), []).append(obj)  # or another object could get its id
+        if kind is tuple:
+            return tuple(map(copy, obj))
+        if hasattr(kind, "__deepcopy__") and not self._reducer(kind):
+            return deepcopy(obj, memo)
+        if (parts := self._reduce(obj)) is None:
+            return obj
+        padded: Reduced = (*parts, None, None, None, None)
+        make, arguments, state, items, pairs, set_state = padded[:6]
+        new = memo.setdefault(id(obj), make(*copy(arguments)))  # a part may have led back to it
+        if state is not None:
+            (set_state or getattr(kind, "__setstate__", _set_attributes))(new, copy(state))
+        for item in items or ():
+            new.append(copy(item))
+        for key, value in pairs or ():
+            new[copy(key)] = copy(value)
+        return new
+
     def is_pinned(self, obj: object) -> bool:
         """Return whether every copy refers to this very object."""
         return id(obj) in self._indexes
@@ -136,15 +159,19 @@ class ObjectCodec:
             return (list, self._key(tuple(obj), seen))
         if kind is set or kind is frozenset:
             return (len(obj), frozenset([self._key(element, seen.copy()) for element in obj]))
-        reduce = self._reducer(kind)
-        parts = reduce(obj) if reduce else obj.__reduce_ex__(4)
-        if parts is NotImplemented or isinstance(parts, str):
+        if (parts := self._reduce(obj)) is None:
             return (pickle, str(id(obj)))
         if parts[0] is self._pinned:
             del seen[id(obj)]
             return (pickle, *parts[1])
         items = [tuple(part or ()) for part in parts[3:5]]
         return self._key((kind, *parts[1:3], *items), seen)
+
+    def _reduce(self, obj: Any) -> Reduced | None:
+        """Return how to build an object, or None if it exists only once, as a global does."""
+        reduce = self._reducer(type(obj))
+        parts = reduce(obj) if reduce else obj.__reduce_ex__(4)
+        return parts if isinstance(parts, tuple) else None
 
     def _reducer_of(self, kind: type) -> Callable[[Any], Any] | None:
         """Return how to copy objects that `pickle` would refuse, or copy wrongly."""
@@ -191,6 +218,20 @@ class ObjectCodec:
         state = {name: getattr(function, name) for name in ("__defaults__", "__kwdefaults__")}
         state |= vars(function)
         return _new_function, (code, scope, function.__closure__), state, None, None, _set_all
+
+
+def is_importable(obj: object) -> bool:
+    """Return whether a class or function can be found again by its name."""
+    found: object = sys.modules.get(getattr(obj, "__module__", None) or "")
+    for name in getattr(obj, "__qualname__", "?").split("."):
+        found = getattr(found, name, None)
+    return found is obj
+
+
+def is_built_in(kind: type) -> bool:
+    """Return whether a class is written in C."""
+    immutable_type = 1 << 8
+    return bool(kind.__flags__ & immutable_type)
 
 
 def is_frozen(kind: type) -> bool:
@@ -247,6 +288,12 @@ def _new_function(code: Any, scope: dict[str, Any], closure: Any) -> FunctionTyp
 def _set_all(obj: object, state: dict[str, Any]) -> None:
     for name, value in state.items():
         setattr(obj, name, value)
+
+
+def _set_attributes(obj: object, state: Any) -> None:
+    """Fill an object that has no `__setstate__`, as pickle does."""
+    in_dict, in_slots = state if type(state) is tuple else (state, None)
+    _fill(obj, (object, None, (in_dict or {}) | (in_slots or {})))
 
 
 def _reduce_cell(cell: CellType) -> Reduced:

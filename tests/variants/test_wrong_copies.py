@@ -1,0 +1,228 @@
+"""No undo and no finding rests on a copy that acts unlike its node."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import Lab, simulation
+from paxos_engine.checks.history import LEARNED_IS_CHOSEN
+from paxos_engine.journal.replay_node import ReplayNode
+from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.lab import LabError, break_it
+from paxos_engine.lab.lab import VariantLab, played_uncopied
+from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.scenarios.parser import parse_scenario
+from paxos_engine.scenarios.runner import pin_source
+from paxos_engine.scenarios.shipped import shipped_scenario
+from paxos_engine.scenarios.variant_file import load_variant
+from paxos_engine.trace.store.packed import Packable
+from paxos_engine.variants.chains import ChainKind, ChainSearch
+from paxos_engine.variants.runs import ChainRun
+from paxos_engine.variants.scripts import built_in_scripts, play_script
+from tests.tui.command import call
+from tests.variant_files import write_variant
+
+KNOWS_IF_COPIED = """
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.address = id(self)
+        self.kept.append(self)  # or a copy could get its address
+    kept = []
+    def is_copy(self):
+        return self.address != id(self)
+"""
+
+FORGETS_IF_COPIED = f"""{KNOWS_IF_COPIED}
+    def receive(self, envelope, now):
+        self._protocol = self.Forgets if self.is_copy() else RIGHT.acceptor_protocol
+        return super().receive(envelope, now)
+    class Forgets(RIGHT.acceptor_protocol):
+        def report(self):
+            return None
+"""
+
+HASTY_IF_COPIED = f"""{KNOWS_IF_COPIED}
+    def is_quorum(self, voters, size):
+        return (self.is_copy() and self.value is not None) or super().is_quorum(voters, size)
+"""
+
+BY_ROUND = """
+    class Lenient(RIGHT.acceptor_protocol):
+        def may_accept(self, number):
+            return True
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.is_lenient = lambda number: {test}
+    def receive(self, envelope, now):
+        is_lenient = self.is_lenient(getattr(envelope.message, "number", self.highest))
+        self._protocol = self.Lenient if is_lenient else RIGHT.acceptor_protocol
+        return super().receive(envelope, now)
+"""
+
+IGNORES_REPEATS = """
+    from dataclasses import dataclass
+    from functools import cache
+    @dataclass(frozen=True)
+    class Memory:
+        seen: set
+    cached = staticmethod(cache(lambda name: Mine.Memory(set())))
+    table = dict(A1=set(), A2=set(), A3=set())
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.memory = {memory}
+    def receive(self, envelope, now):
+        if envelope.message in self.memory.seen:
+            return self.tick(now)
+        self.memory.seen.add(envelope.message)
+        return super().receive(envelope, now)
+"""
+
+NO_VERDICT = "mine.py cannot be judged: copies of its nodes break .* never copied do not"
+
+
+def explore(file, *options):
+    return call("explore", "--rule", file, "--rounds", "1", *options)
+
+
+@pytest.fixture(autouse=True)
+def in_empty_folder(tmp_path, monkeypatch):
+    (folder := tmp_path / "elsewhere").mkdir()
+    monkeypatch.chdir(folder)
+
+
+@pytest.fixture
+def forgets(tmp_path):
+    return write_variant(tmp_path, "acceptor", FORGETS_IF_COPIED)
+
+
+@pytest.mark.parametrize("memory", ["self.cached(self.name)", "self.Memory(self.table[self.name])"])
+def test_an_undo_takes_back_what_a_cache_or_a_global_holds_too(memory, tmp_path):
+    lab = Lab(write_variant(tmp_path, "acceptor", IGNORES_REPEATS.format(memory=memory)))
+    first = lab.do("deliver accept L1->A1")
+    lab.undo()
+    assert lab.do("deliver accept L1->A1") == first
+
+
+def test_a_method_of_a_part_stays_bound_to_it_when_the_lab_switches_to_a_variant(tmp_path):
+    body = """
+        def __init__(self, *arguments, **options):
+            super().__init__(*arguments, **options)
+            self.knows = self.log.knows
+    """
+    lab = Lab(write_variant(tmp_path, "leader", body))
+    assert lab.role("L1").knows(1)
+    assert lab.role("L1").knows.__self__ is lab.role("L1").log
+
+
+def test_a_packed_checkpoint_keeps_a_closure_with_its_node(tmp_path):
+    file = write_variant(tmp_path, "acceptor", BY_ROUND.format(test="self"))
+    config = RunConfig(ProtocolConfig(rules=load_variant(file).classes))
+    checkpoint = Packable(ReplayNode("A1", config))
+    checkpoint.pack()
+    role = checkpoint.load().copy().role
+    assert role.is_lenient(None) is role
+
+
+@pytest.mark.slow
+def test_the_exhaustive_search_finds_the_harm_of_a_closure_over_the_node(tmp_path):
+    body = BY_ROUND.format(test="number.round == self.highest.round")
+    code, out, _ = explore(
+        write_variant(tmp_path, "acceptor", body), "--exhaustive", "--no-crashes"
+    )
+    assert code == 1
+    assert "UNSAFE" in out
+
+
+@pytest.mark.slow
+def test_a_safe_variant_with_a_closure_over_the_node_is_not_called_unsafe(tmp_path):
+    body = BY_ROUND.format(test="number >= self.highest")
+    _, out, _ = explore(write_variant(tmp_path, "acceptor", body), "--runs=2", "--jobs=1", "--json")
+    report = json.loads(out)
+    assert report["finding"] is None
+    assert report["complete"]
+
+
+def test_a_pass_of_the_exhaustive_search_names_its_assumption(tmp_path):
+    file = write_variant(tmp_path, "acceptor_protocol", "def report(self): return super().report()")
+    code, out, _ = explore(file, "--exhaustive", "--acceptors", "2")
+    assert code == 0
+    assert "not tried  state that a node keeps outside itself" in out
+
+
+def test_scenarios_and_lessons_are_played_by_nodes_that_were_never_copied(forgets):
+    variant = load_variant(forgets).classes
+    continued = [script for script in built_in_scripts(variant) if script.scenario.start.source]
+    assert continued
+    for script in continued:
+        cluster = play_script(script, variant).run.cluster
+        assert not cluster.nodes["A1"].role.is_copy(), script.name
+
+
+@pytest.mark.slow
+def test_a_chain_that_only_copies_play_gives_no_verdict(forgets):
+    code, out, err = explore(forgets, "--runs=8", "--jobs=1")
+    assert (code, out) == (2, "")
+    assert "but nodes that were never copied do not" in " ".join(err.split())
+
+
+def test_a_value_that_only_copies_learn_too_early_gives_no_verdict(tmp_path):
+    variant = load_variant(write_variant(tmp_path, "leader_protocol", HASTY_IF_COPIED))
+    search = ChainSearch(ChainKind.SHORT, 25)
+    runs = (ChainRun(search, position) for position in range(search.chains))
+    with pytest.raises(LabError, match=NO_VERDICT):
+        [list(run.confirmed_traces(variant, LEARNED_IS_CHOSEN)) for run in runs]
+
+
+@pytest.mark.slow
+def test_an_attribute_that_cannot_be_copied_is_named(tmp_path):
+    body = """
+        def __init__(self, *arguments, **options):
+            super().__init__(*arguments, **options)
+            self.turns = (turn for turn in range(3))
+    """
+    code, _, err = explore(write_variant(tmp_path, "acceptor", body), "--runs=2", "--jobs=1")
+    assert code == 2
+    assert "cannot copy Mine.turns" in " ".join(err.split())
+
+
+def test_break_it_reports_nothing_that_only_copies_do(forgets):
+    with pytest.raises(LabError, match=NO_VERDICT):
+        next(progress for progress in break_it(Lab(forgets)) if progress.best)
+
+
+def from_built_in_start(file):
+    return VariantLab(load_variant(file), ChainSearch(ChainKind.CONTENDED, 1).start_of(0))
+
+
+def from_scenario(file):
+    return Lab.from_scenario(shipped_scenario("S06").under_variant(load_variant(file)), after=2)
+
+
+def from_pinned_branch(file):
+    lab = Lab()
+    lab.do("deliver accept L1->A1")
+    scenario = parse_scenario(lab.export("branch")[0], "branch")
+    return Lab.from_scenario(pin_source(scenario.under_variant(load_variant(file))), after=1)
+
+
+def from_recording(file):
+    simulation.record_run(3, Path("run.jsonl"), load_variant(file).classes)
+    return Lab.from_recording("run.jsonl", at=500, wrong_rule=file)
+
+
+@pytest.mark.parametrize(
+    "enter",
+    [Lab, Lab.single, from_built_in_start, from_scenario, from_pinned_branch, from_recording],
+)
+def test_nodes_that_were_never_copied_play_the_same_from_any_origin(enter, tmp_path):
+    lab = enter(write_variant(tmp_path, "acceptor", KNOWS_IF_COPIED))
+    lab.do("run-on 1")
+    assert lab.role("A1").is_copy()
+    for _ in range(2):
+        fresh = played_uncopied(lab, lab.moves)
+        assert not fresh.role("A1").is_copy()
+        assert fresh.entries == lab.entries
+    lab.undo()
+    lab.redo()
+    assert lab.entries == fresh.entries
