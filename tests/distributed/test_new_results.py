@@ -1,6 +1,7 @@
 """`up`, `init --from` and `status` with a machine that gives other results than before."""
 
 import re
+import shutil
 
 import pytest
 
@@ -134,6 +135,21 @@ def test_a_successor_says_that_a_hash_is_damaged(tmp_path):
     ResultHashFile(cluster.spec.data_dir("L1"), cluster.spec.id).path.write_bytes(b"torn")
     made = run_process("init", tmp_path / "new", "--from", cluster.directory)
     assert (made.returncode, "it is damaged" in made.stderr) == (0, True)
+
+
+def test_a_restore_from_a_backup_says_that_it_compares_nothing(tmp_path):
+    backup = tmp_path / "shop.backup"
+    with new_shop(tmp_path, 10) as cluster:
+        submit(cluster, "sell")
+        assert run("backup", cluster.directory, backup).exit_code == 0
+    (tmp_path / "new").mkdir()
+    shutil.copy(cluster.directory / "shop.py", tmp_path / "new")
+    made = run_process("init", tmp_path / "new", "--from", backup, "--machine", "shop:Till")
+    assert (made.returncode, made.stderr.count("cannot notice an edit")) == (0, 1)
+    for _ in range(2):
+        with LocalCluster(tmp_path / "new") as restored:
+            assert submit(restored, "total") == "10"
+    assert restored.log_file.read_text().count("cannot notice an edit") == 2  # once by each leader
 
 
 def test_status_fails_while_leaders_differ_and_its_advice_works(tmp_path):

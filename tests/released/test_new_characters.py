@@ -28,7 +28,7 @@ from paxos_engine.storage.manifest import read_manifest
 from paxos_engine.storage.wal import DurableDisk
 from tests.distributed.commands import run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
-from tests.released.new_characters import COUNTED, NEW, Shop
+from tests.released.new_characters import COUNTED, NEW, SHOP, Shop
 from tests.released.stored import extract, on_free_ports
 from tests.runtime.driving import new_cluster, until
 
@@ -94,6 +94,78 @@ def test_an_edit_after_the_upgrade_is_refused_if_it_changes_only_old_results(
         with pytest.raises(StateMachineError, match="other results"):
             answers(stored / name, "note")
     assert answers(stored / name, "total") == ["20"]
+
+
+def succeed(directory, *options):
+    """Make the successor of a directory; return its refusal, which is empty if there is none."""
+    successor = directory.with_name(f"after-{directory.name}")
+    made = run("init", successor, "--from", directory, "--machine", SHOP, *options)
+    return str(made.exception or "")
+
+
+@pytest.mark.parametrize("name", ["shop-ordinary", "shop-new"])
+@pytest.mark.parametrize("has_answered", [False, True])
+def test_a_successor_refuses_the_edit_that_a_cluster_refuses(
+    stored, name, has_answered, monkeypatch, caplog
+):
+    if has_answered:
+        answers(stored / name, "note")
+    else:
+        with new_cluster(ClusterConfig(acceptors=3, data_dir=stored / name, machine=Shop)):
+            pass
+    caplog.clear()
+    with monkeypatch.context() as edit:
+        edit.setattr(Shop, "price", 99)
+        assert "other results" in succeed(stored / name)
+    assert not succeed(stored / name)
+    assert not caplog.messages
+    with monkeypatch.context() as edit:
+        edit.setattr(Shop, "price", 99)
+        assert "other results" in succeed(stored / f"after-{name}")
+
+
+def test_a_successor_that_comes_with_the_upgrade_logs_one_line(stored, caplog):
+    assert not succeed(stored / "shop-new")
+    (line,) = caplog.messages
+    assert UNKNOWN in line
+
+
+def test_a_successor_compares_only_with_the_leader_whose_snapshot_it_gets(
+    stored, monkeypatch, caplog
+):
+    directory = stored / "shop-behind"
+    answers(directory, "note")
+    caplog.clear()
+    assert not succeed(shutil.copytree(directory, stored / "copy"))
+    assert not caplog.messages
+    monkeypatch.setattr(Shop, "price", 99)
+    assert "other results" in succeed(directory)
+    (directory / "L1" / "result-hash").unlink()
+    assert not succeed(directory)
+    (line,) = caplog.messages
+    assert UNKNOWN in line
+
+
+def test_a_leader_that_gets_the_commands_of_2_x_for_its_new_disk_logs_the_line(stored, caplog):
+    answers(stored / "shop-new", "note")
+    caplog.clear()
+    config = ClusterConfig(acceptors=3, data_dir=stored / "shop-new", machine=Shop)
+    with new_cluster(config) as cluster:
+        last = cluster.submit("note").result().instance
+        assert not caplog.messages
+        cluster.crash("L1", "wipe")
+        cluster.new_disk("L1").result()
+        until(lambda: cluster.applied("L1")[0] >= last)
+    assert caplog.text.count(UNKNOWN) == 1
+
+
+@pytest.mark.parametrize("start", [succeed, lambda directory: answers(directory, "note")])
+def test_a_start_without_any_hash_logs_the_same_line(stored, start, caplog):
+    for file in (stored / "shop-ordinary").glob("*/result-hash"):
+        file.unlink()
+    start(stored / "shop-ordinary")
+    (line,) = caplog.messages
+    assert UNKNOWN in line
 
 
 def test_an_edit_with_the_upgrade_is_refused_after_an_ordinary_emoji(stored, monkeypatch, caplog):

@@ -103,16 +103,16 @@ class Predecessor(ABC):
         usable = {node: records for node, records in wals.items() if node not in reasons}
         return usable, {node: reasons[node] for node in self.nodes if node in reasons}
 
-    def result_hashes(self) -> list[ResultHash]:
-        """Return what the leaders have stored of their results, as far as it can be read."""
-        found = []
+    def result_hashes(self) -> dict[str, ResultHash]:
+        """Return what each leader has stored of its results, as far as it can be read."""
+        found = {}
         for leader in self.leaders:
             file = ResultHashFile(self._data_dir(leader), self.id)
             try:
-                found.append(file.read())
+                found[leader] = file.read()
             except OSError as error:
                 self.warnings.append(f"{file.path} was not compared: {error.strerror or error}")
-        return [result for result in found if result is not None]
+        return {leader: result for leader, result in found.items() if result is not None}
 
     def read_remains(self) -> Remains:
         """Return every record that can be read, also from disks that cannot be trusted."""

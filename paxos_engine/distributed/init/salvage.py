@@ -55,13 +55,15 @@ class Loss:
 class History:
     """Instances 1 to `last`: the newest snapshot, if any, and every entry after it.
 
-    `loss` is set if answered commands may be missing from it.
+    `loss` is set if answered commands may be missing from it. `same_start` has the nodes whose own
+    logs start from the same state hash.
     """
 
     snapshot: Snapshot | None
     entries: Sequence[ChosenRecord]
     last: int
     loss: Loss | None = None
+    same_start: frozenset[str] = frozenset()
 
     def leader_records(self) -> list[Record]:
         """Return the WAL of a leader that has learned this history."""
@@ -203,8 +205,11 @@ class _Findings:
         self.acceptors = [wals[name] for name in quorums.acceptors if name in wals]
         self.needed = witnesses_needed(quorums)
         records = [*remains, *(record for wal in wals.values() for record in wal)]
-        snapshots = (record.snapshot for record in records if isinstance(record, SnapshotRecord))
-        self.snapshot = max(snapshots, key=lambda log: log.applied, default=None)
+        self.snapshot = _newest_snapshot(records)
+        start = _first_hash(self.snapshot)
+        self.same_start = frozenset(
+            name for name, wal in wals.items() if _first_hash(_newest_snapshot(wal)) == start
+        )
         self.base = self.snapshot.applied if self.snapshot else 0
         self.learned = {
             record.instance: record for record in records if isinstance(record, ChosenRecord)
@@ -220,7 +225,16 @@ class _Findings:
             self.known.get(instance) or ChosenRecord(instance, self.known[self.last].number, NOOP)
             for instance in range(self.base + 1, last + 1)
         ]
-        return History(self.snapshot, entries, last)
+        return History(self.snapshot, entries, last, same_start=self.same_start)
+
+
+def _newest_snapshot(records: Iterable[Record]) -> Snapshot | None:
+    snapshots = (record.snapshot for record in records if isinstance(record, SnapshotRecord))
+    return max(snapshots, key=lambda snapshot: snapshot.applied, default=None)
+
+
+def _first_hash(snapshot: Snapshot | None) -> str:
+    return snapshot.state if snapshot else ""
 
 
 def _compacted_up_to(records: Iterable[Record]) -> int:
