@@ -3,7 +3,7 @@
 import os
 import shlex
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from paxos_engine.distributed.advice import Advice, Nodes, Obstacle, Rescue, SavedMemory
@@ -37,6 +37,25 @@ class Step(NamedTuple):
     def after(self, words: str) -> Step:
         """Return the step with `words` in front."""
         return Step(f"{words} {self.text}", self.command)
+
+
+ACCEPTING_IN_ONE_UP: Final = "start paxos-tui up once with --accept-new-results"
+
+ACCEPTING_IN_SEVERAL_UPS: Final = (
+    Step("stop every up"),
+    Step("keep one leader: the last primary, whose state has given the answers"),
+    Step("start every node but the other leaders, and give --accept-new-results only to its up"),
+    Step("wait until status says that the cluster can choose, or else keep another leader"),
+    Step("for each other leader NAME, move DIR/data/NAME away"),
+    Step("then, on its machine, run", "paxos-tui replace DIR NAME"),
+)
+"""An `up` can give only its own leaders one snapshot, and from two they would get other results."""
+
+
+def how_to_accept(spec: ClusterSpec, names: Collection[str]) -> str:
+    """Say how to accept new results, to the user of an `up` that runs the nodes `names`."""
+    runs_all = set(spec.leaders).issubset(names)
+    return ACCEPTING_IN_ONE_UP if runs_all else one_line(ACCEPTING_IN_SEVERAL_UPS)
 
 
 def one_line(steps: Iterable[Step]) -> str:
@@ -187,10 +206,12 @@ def _discard(spec: ClusterSpec, leaders: Nodes) -> Iterator[Step]:
     yield Step("then end the process of each other leader (kill PID)")
     yield Step("then, on the machine of each, run", f"paxos-tui replace {directory} NAME")
     if spec.machine:
-        yield Step(
-            "if the results differ again, the state machine is not deterministic: correct it, start"
-            " every up once with --accept-new-results, and follow status again"
-        )
+        again = "if the results differ again, the state machine is not deterministic: correct it"
+        if len({node.supervisor_id for node in leaders}) == 1:
+            yield Step(f"{again}, {ACCEPTING_IN_ONE_UP}, and follow status again")
+        else:
+            yield Step(again)
+            yield from (step.after("in that case,") for step in ACCEPTING_IN_SEVERAL_UPS)
 
 
 def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:

@@ -31,7 +31,8 @@ lazy from paxos_tui.log_relay import relayed_log
 @click.option(
     "--accept-new-results",
     is_flag=True,
-    help="Once: go on although your state machine gives old commands other results.",
+    help="Once: go on although your state machine gives old commands other results."
+    " If other ups run leaders, follow the steps in the refusal.",
 )
 def up(directory: Path, names: tuple[str, ...], listen: str, **options: bool) -> None:
     """Run this machine's nodes, each as a process with its own disk.

@@ -52,12 +52,12 @@ def submit(cluster, *values):
     return replies[-1].result
 
 
-def refusal(*command):
+def refusal(*command, ending=ACCEPT):
     refused = run_process(*command)
     assert refused.returncode == 2
     (line,) = refused.stderr.splitlines()
     assert re.search(
-        f"Till now gives other results.*version of Python.*order of a set.*{ACCEPT}$", line
+        f"Till now gives other results.*version of Python.*order of a set.*{ending}$", line
     )
 
 
@@ -105,7 +105,7 @@ def test_a_leader_that_was_killed_compares_its_results(tmp_path):
         wait_for(lambda: file.read().instance == cluster.status("L1").applied)
         cluster.control("L1", "kill")
     set_price(cluster, 120)
-    refusal("up", cluster.directory, "L1")
+    refusal("up", cluster.directory, "L1", ending="replace DIR NAME")
 
 
 @pytest.mark.parametrize("accepts", [False, True])

@@ -76,6 +76,7 @@ class Child:
         launcher: Launcher,
         *,
         accept_new_results: bool = False,
+        how_to_accept: str = "",
     ) -> None:
         self.name = files.name
         self.channel: Connection | None = None
@@ -85,6 +86,7 @@ class Child:
         self._files = files
         self._accept_damaged_tail = accept_damaged_tail
         self._accept_new_results = accept_new_results
+        self._how_to_accept = how_to_accept
         self._launcher = launcher
         self._process: LaunchedProcess | None = None
         self._report = NodeStatus(self.name, "starting")
@@ -404,6 +406,7 @@ class Child:
             self._faults,
             dict(self._spec.listen),
             self._accept_new_results,
+            self._how_to_accept,
         )
         self.channel.send_bytes(msgspec.msgpack.encode(launch))
 

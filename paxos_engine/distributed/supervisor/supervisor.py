@@ -14,6 +14,7 @@ import msgspec
 import zmq
 
 from paxos_engine.distributed.address import unresolved_names
+from paxos_engine.distributed.advice_text import how_to_accept
 from paxos_engine.distributed.control import (
     Control,
     ControlRequest,
@@ -151,7 +152,10 @@ class Supervisor:
             node_files = self._open_files(resources, new=new)
             for name in self.names:
                 write_listen_host(spec.directory, name, spec.nodes[name], self._listen)
+            steps = how_to_accept(spec, self.names)
             if accept_new_results and spec.machine:
+                if 0 < len(set(spec.leaders) & set(self.names)) < len(spec.leaders):
+                    _log.warning("this up runs only some leaders, so follow these steps: %s", steps)
                 # The disk of a node that has a preflight left hangs or fails.
                 names = [files.name for files in node_files if files.preflight is None]
                 _align_leaders(spec, names)
@@ -159,7 +163,9 @@ class Supervisor:
             self._listeners = listeners
             launcher = resources.enter_context(contextlib.closing(self._launcher))
             resources.callback(self._stop_children)
-            new_child = partial(Child, spec, key, accept_new_results=accept_new_results)
+            new_child = partial(
+                Child, spec, key, accept_new_results=accept_new_results, how_to_accept=steps
+            )
             for files in node_files:
                 server = RpcServer(listeners, spec, files.name, "control", ControlRequest)
                 self._children[new_child(files, accept_damaged_tail, launcher)] = server
