@@ -30,6 +30,7 @@ from tests.distributed.contact import lasting_contact
 from tests.distributed.harness import LocalCluster
 from tests.tui.driving import ConsoleDriver, new_console, open_console, open_trace, recorded
 from tests.tui.scripted_views import HEADER, view_of
+from tests.tui.slow_driving import is_flying
 
 
 @contextlib.asynccontextmanager
@@ -121,6 +122,10 @@ async def test_one_console_kills_the_primary_and_a_read_only_one_cannot_restart_
             await use_the_other_keys(console)
             await console.press("end", "minus")
             assert "cannot be slowed" in console.last_message()
+            await console.go_up_to("request incr apples")
+            await console.press(*["minus"] * 6, "space")
+            await console.until(lambda: is_flying(console, "incr apples"))
+            assert "SLOW MOTION" in console.top()
         assert left_down_text(console.app.cluster).startswith(f"{killed} is still down")
         assert check_file(record).verdict == "safe"
         async with attach(nodes, readonly=True) as console:

@@ -5,6 +5,7 @@ import random
 from contextlib import asynccontextmanager
 
 import pytest
+from click.testing import CliRunner
 
 from paxos_engine import ClusterConfig, Ladder, LinkFaults, read_trace
 from paxos_engine.lab import Lab
@@ -13,6 +14,7 @@ from paxos_engine.ladder.labels import row_label
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accepted, Heartbeat, PreVote
 from paxos_engine.trace.view.incidents.summary import describe
+from paxos_tui.cli import cli
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.keymap import Keymap, key_event
 from tests.tui.driving import open_console
@@ -280,7 +282,13 @@ async def test_a_recording_keeps_both_keys(name, tmp_path):
         await console.press("L", "%", "plus")
         await console.wait_for_answers(2)
         last = entries(console, ev.Sent)[-1]
+        claim = entries(console, ev.Suspected)[-1]
+        loss = entries(console, ev.Lost)[0]
         request = next(it for it in entries(console, ev.Sent) if "set x 1" in str(it.event.body))
+    assert CliRunner().invoke(cli, ["check", str(path)]).exit_code == 0
+    for entry, words in ((claim, "The user told L1"), (loss, "user")):
+        explained = CliRunner().invoke(cli, ["explain", str(path), "--event", str(entry.seq)])
+        assert words in " ".join(explained.output.split())
     ladder = Ladder()
     ladder.apply_all(read_trace(path))
     labels = ["  ".join(part.text for part in row_label(row, 5)) for row in ladder.rows]
