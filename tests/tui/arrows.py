@@ -70,6 +70,11 @@ class Arrows:
 
         monkeypatch.setattr(LadderPane, "refresh_changed", check_and_refresh)
 
+    @property
+    def sent_seqs(self):
+        """The events in which a message left that is not routine."""
+        return [entry.seq for entry in self._sent.values()]
+
     def verify(self):
         assert not self._faults, self._faults[0]
 
