@@ -19,6 +19,7 @@ from paxos_engine.lab.moves import actions_of, parse_line, submit_move
 from paxos_engine.lab.playthrough import Playthrough, VariantRaised
 from paxos_engine.lab.save import SavedBranch, moves_of, portable_branch, save_branch
 from paxos_engine.progress import Progress
+from paxos_engine.roles.assembly.clone import CopyRefused
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_engine.roles.assembly.variant import Variant
@@ -210,7 +211,10 @@ class Lab:
             origin = replace(origin, code=wrong_rule)
             wrong_rule = wrong_rule.name
         self._origin = origin
-        self._play = Playthrough(origin, wrong_rule)
+        try:
+            self._play = Playthrough(origin, wrong_rule)
+        except CopyRefused as error:
+            raise VariantRaised(str(error)) from error
         self._branches = Branches(self._play)
 
     def fork(self) -> Lab:

@@ -58,7 +58,7 @@ def confirm(start: Lab, finding: Finding) -> Lab:
         if any(violation and violation.rule == rule for violation in broken):
             return lab
     raise LabError(
-        f'{start.wrong_rule} cannot be judged: copies of its nodes break "{rule}", but nodes that'
+        f'no verdict on {start.wrong_rule}: copies of its nodes break "{rule}", but nodes that'
         " were never copied do not. It may keep state outside a node, or use `is` or `id`"
     )
 

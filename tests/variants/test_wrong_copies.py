@@ -78,7 +78,13 @@ IGNORES_REPEATS = """
         return super().receive(envelope, now)
 """
 
-NO_VERDICT = "mine.py cannot be judged: copies of its nodes break .* never copied do not"
+HOLDS_A_GENERATOR = """
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.turns = (turn for turn in range(3))
+"""
+
+NO_VERDICT = "no verdict on mine.py: copies of its nodes break .* never copied do not"
 
 
 def explore(file, *options):
@@ -174,14 +180,15 @@ def test_a_value_that_only_copies_learn_too_early_gives_no_verdict(tmp_path):
         [list(run.confirmed_traces(variant, LEARNED_IS_CHOSEN)) for run in runs]
 
 
+def test_the_lab_names_an_attribute_that_cannot_be_copied(tmp_path):
+    with pytest.raises(LabError, match=r"^cannot copy Mine\.turns: .*generator"):
+        Lab(write_variant(tmp_path, "acceptor", HOLDS_A_GENERATOR))
+
+
 @pytest.mark.slow
-def test_an_attribute_that_cannot_be_copied_is_named(tmp_path):
-    body = """
-        def __init__(self, *arguments, **options):
-            super().__init__(*arguments, **options)
-            self.turns = (turn for turn in range(3))
-    """
-    code, _, err = explore(write_variant(tmp_path, "acceptor", body), "--runs=2", "--jobs=1")
+def test_the_search_names_an_attribute_that_cannot_be_copied(tmp_path):
+    file = write_variant(tmp_path, "acceptor", HOLDS_A_GENERATOR)
+    code, _, err = explore(file, "--runs=2", "--jobs=1")
     assert code == 2
     assert "cannot copy Mine.turns" in " ".join(err.split())
 
