@@ -1,6 +1,6 @@
 """Column layout: the position of each node's column, and the width left for labels."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -25,6 +25,10 @@ TIGHT_LABEL_WIDTH: Final = 25
 MIN_SLOW_GAP: Final = 3
 MIN_SLOW_LABEL_WIDTH: Final = 20
 """What the gap before the labels, and then the labels, keep when the times need more room."""
+
+USUAL_WIDTH: Final = 80
+NARROW_LABEL_WIDTH: Final = 17
+"""What labels keep below the usual width. The chart above them has given way before that."""
 
 LAB_LABEL_WIDTH: Final = 37
 """In an 80-column terminal, this leaves room for "no-op" under each of three acceptors."""
@@ -157,16 +161,20 @@ def _kept(nodes: Sequence[str], busy: Iterable[str], max_columns: int) -> list[s
     return [name for name in nodes if name in kept]
 
 
-def lay_out_overview(nodes: Sequence[str], width: int) -> Columns:
+def lay_out_overview(nodes: Sequence[str], width: int, busy: Collection[str] = ()) -> Columns:
     """Return the layout outside the lab, where labels give way before a node loses its column."""
-    columns = lay_out(nodes, width)
+    columns = lay_out(nodes, width, busy)
     first = columns.ends[0]
     names_step = max(NARROWEST, 1 + max(map(len, nodes)))
 
-    def spread(step: int, gap: int) -> Columns:
-        positions = {name: first + at * step for at, name in enumerate(nodes)}
-        return Columns(positions, step, positions[nodes[-1]] + gap, width)
+    def spread(step: int, gap: int, shown: Sequence[str] = nodes) -> Columns:
+        positions = {name: first + at * step for at, name in enumerate(shown)}
+        hidden = tuple(name for name in nodes if name not in positions)
+        return Columns(positions, step, positions[shown[-1]] + gap, width, hidden)
 
+    if columns.hidden and width < USUAL_WIDTH:
+        max_columns = max(1, (width - first - NARROW_LABEL_WIDTH + 1) // names_step)
+        return spread(names_step, names_step - 1, _kept(nodes, busy, max_columns))
     if columns.hidden:
         tight = spread(names_step, names_step - 1)
         return tight if width - tight.label_x >= TIGHT_LABEL_WIDTH else columns

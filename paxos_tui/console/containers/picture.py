@@ -24,7 +24,6 @@ from paxos_tui.picture.columns import (
     Columns,
     active_nodes,
     for_slow_motion,
-    lay_out,
     lay_out_lab,
     lay_out_overview,
     ordered,
@@ -125,7 +124,7 @@ class Picture(Stack):
         kept = shown if shown.issuperset(busy) else busy
         if spec.mode is Mode.LAB:
             return lay_out_lab(nodes, width, kept, min_first=first)
-        return lay_out(nodes, width, kept)
+        return lay_out_overview(nodes, width, kept)
 
     def set_lesson(self, lesson: LessonTimeline | None) -> None:
         """Take the legend of `lesson`, and the end of its cluster's startup."""

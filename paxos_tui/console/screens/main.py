@@ -184,7 +184,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if lesson is None:
             self._top.show(timeline, () if self._fills_screen_with_nodes else columns.hidden)
         else:
-            self._top.show_lesson(lesson, spec)
+            self._top.show_lesson(lesson, spec, columns.hidden)
         if lab is not None:
             instances = self.picture.instances
             picked = instances.instance_at_cursor if self.active == "instances" else None

@@ -9,6 +9,7 @@ from paxos_engine import Header
 from paxos_engine.trace.value_text import with_typed_commands
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.picture.columns import USUAL_WIDTH
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import (
     active_faults,
@@ -48,13 +49,15 @@ class TopLine(Line):
     """Shows the title, active faults, how far back the cursor is, and the safety verdict."""
 
     def show(self, timeline: Timeline, hidden: Sequence[str] = ()) -> None:
-        """Update the line, always keeping the verdict; the nodes in `hidden` have no column."""
+        """Update the line, always keeping the verdict, and a note on the `hidden` nodes."""
         width = self.size.width
+        note = _hidden_note(hidden, width)
+        room = width - width_of(note)
         title, verdict = title_and_verdict(
-            timeline.title, timeline.verdict, width, has_store=timeline.header.has_store
+            timeline.title, timeline.verdict, room, has_store=timeline.header.has_store
         )
         summary = Part(_cluster_summary(timeline.header), "plain")
-        hints = [Part(f"{names(hidden)} not shown", "dim")] if hidden else []
+        hints = []
         signals = [Part(f" {text} ", "doubt") for text in active_faults(timeline.view)]
         if timeline.is_seeking and (timeline.log.selection or timeline.log.is_folded):
             signals.append(Part(" REPLAYING ", "doubt"))
@@ -80,7 +83,7 @@ class TopLine(Line):
             hints.append(summary._replace(text=f"{max(timeline.header.quorum)} must agree"))
             summary = Part("time stands still", "dim")
             signals.insert(0, _lab_position(lab))
-        max_width = width - width_of([verdict])
+        max_width = room - width_of([verdict])
         items = [summary, *signals, *hints]
         more = Part("…", "fault")
         for optional in (summary, *hints, *signals, more):
@@ -89,9 +92,9 @@ class TopLine(Line):
                 if optional in signals and more not in items:
                     items.append(more)
         parts = [title, *(piece for part in items for piece in (Part("  "), part))]
-        self.set_parts([*parts, Part(" " * (max_width - width_of(parts))), verdict])
+        self.set_parts([*parts, Part(" " * (max_width - width_of(parts))), *note, verdict])
 
-    def show_lesson(self, lesson: LessonTimeline, spec: ViewSpec) -> None:
+    def show_lesson(self, lesson: LessonTimeline, spec: ViewSpec, hidden: Sequence[str]) -> None:
         """Show the lesson's number and title, the page or move, and perhaps the verdict."""
         width = self.size.width
         session = lesson.session
@@ -100,7 +103,7 @@ class TopLine(Line):
         position = Part(f"  {session.position} ", "dim" if lesson.follows else "doubt")
         faults = [Part(f" {text} ", "doubt") for text in active_faults(lesson.view)]
         warning = Part(" WRONG RULE " if lesson.rules.is_wrong else "", "alarm")
-        right = [*faults, position, warning, Part(" ")]
+        right = [*_hidden_note(hidden, width), *faults, position, warning, Part(" ")]
         if spec.has_verdict and lesson.verdict.violation:
             right.append(Part(" NOT SAFE ", "alarm"))  # the log has the details
         elif spec.has_verdict:
@@ -131,6 +134,12 @@ def title_and_verdict(
     badge = Part(Quoted(f" {label} "), paint)
     room = width - width_of([badge]) - 1
     return Part(Quoted(title if cell_len(title) <= room else fit(title, room)), "title"), badge
+
+
+def _hidden_note(hidden: Sequence[str], width: int) -> list[Part]:
+    short = f" {counted(len(hidden), 'node')} hidden "
+    text = short if width < USUAL_WIDTH else f" {names(hidden)} not shown "
+    return [Part(text, "dim")] if hidden else []
 
 
 def _slow_motion(timeline: Timeline) -> Part:

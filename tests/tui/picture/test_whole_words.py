@@ -7,7 +7,8 @@ import pytest
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
-from paxos_tui.picture.columns import lay_out_lab, lay_out_overview
+from paxos_tui.picture.activity_strip import strip_cells
+from paxos_tui.picture.columns import NARROW_LABEL_WIDTH, lay_out_lab, lay_out_overview
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.parts import text_of
 from tests.tui.scripted_views import HEADER, view_of
@@ -59,6 +60,18 @@ def test_the_note_on_heartbeats_fits_under_two_nodes(level, note):
     columns = lay_out_overview(["C1", *view.nodes], 60)
     *_, heartbeats = heads(view, columns, rows=3)
     assert text_of(heartbeats)[: columns.label_x].strip() == f"heartbeats {note}"
+
+
+@pytest.mark.parametrize("acceptors", range(3, 16))
+def test_a_narrow_terminal_gives_up_its_chart_before_a_node(acceptors):
+    nodes = ["C1", *cluster_view(2, acceptors).nodes]
+    for width in range(60, 80):
+        columns = lay_out_overview(nodes, width, nodes[-1:])
+        assert nodes[-1] in columns.positions
+        assert width - columns.label_x >= NARROW_LABEL_WIDTH
+        if columns.hidden:
+            assert acceptors > 5
+            assert not strip_cells(width - columns.label_x - 1)
 
 
 def test_stars_and_the_selection_do_not_push_a_name_over_the_edge():
