@@ -134,6 +134,12 @@ def test_a_trace_in_utf_16_is_reported_as_such() -> None:
         Recording(text.splitlines(keepends=True))
 
 
+@pytest.mark.parametrize("start", [b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", b"\xff\xd8\xff\xe0\0\x10JFIF"])
+def test_a_picture_is_refused_as_a_whole(start: bytes) -> None:
+    with pytest.raises(TraceFormatError, match=r"^photo is not a recording$"):
+        Recording(start.splitlines(keepends=True), "photo")
+
+
 DAMAGE = [
     pytest.param(b"{oops\n", "not JSON", id="no JSON"),
     pytest.param(b"{}\n", "an entry lacks 'seq'", id="no entry"),

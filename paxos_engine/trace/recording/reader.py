@@ -1,5 +1,6 @@
 """Reads a recorded trace entry by entry, stopping at the first corrupt line."""
 
+import codecs
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -41,6 +42,10 @@ NO_HEADER: Final = f"a recording begins with its header, such as {HEADER_EXAMPLE
 NEEDS_FULL_FORM: Final = in_terminal(
     "is a plain log, which only `check` reads: this needs the full form (`paxos-tui help check`)",
     on_site="is a plain log, and not a full recording",
+)
+
+WRONG_KIND: Final = (
+    "is not a recording or a scenario. The site also opens saved branches and Python files"
 )
 
 SEQ_RULE: Final = "each line's seq should be one more than the last in its file"
@@ -382,15 +387,16 @@ def _read_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]
             seen.extend(islice(lines, MAX_LINES_SEARCHED))
         if is_plain_log(chain(seen, lines)):
             raise TraceFormatError(f"{name} {NEEDS_FULL_FORM}") from None
-        is_text = bool(seen) and b"\0" not in seen[0]
+        is_utf16 = bool(seen) and seen[0].startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
         is_damaged = isinstance(error.__cause__, DamagedFile)
-        if is_damaged or not is_text or any(map(has_header_or_seq, seen)):
+        if is_damaged or is_utf16 or not seen or any(map(has_header_or_seq, seen)):
             raise
         numbered = (
             (PlainLocation("", number, number), line) for number, line in enumerate(seen, 1)
         )
-        problem = in_terminal(f"{name}, {advise(numbered)}", on_site=f"{name} is no recording")
-        raise TraceFormatError(problem) from None
+        is_binary = b"\0" in b"".join(seen[:3])  # a PNG begins with two line ends
+        problem = f"{name} is not a recording" if is_binary else f"{name}, {advise(numbered)}"
+        raise TraceFormatError(in_terminal(problem, on_site=f"{name} {WRONG_KIND}")) from None
 
 
 def _find_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]:
