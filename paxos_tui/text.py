@@ -67,8 +67,13 @@ def invariant_count_text(rules: int) -> str:
 
 def sentence(reason: object) -> str:
     """Return `reason` capitalised and with a full stop."""
-    text = str(reason)
-    return f"{text[:1].upper()}{text[1:]}."
+    text = with_full_stop(str(reason))
+    return f"{text[:1].upper()}{text[1:]}"
+
+
+def with_full_stop(text: str) -> str:
+    """Return `text` with a full stop, unless it is a question."""
+    return text if text.endswith("?") else f"{text}."
 
 
 def chosen_count_text(instances: int) -> str:

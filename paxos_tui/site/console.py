@@ -20,7 +20,7 @@ from paxos_tui.console.screens.work import Job
 from paxos_tui.course.progress import Status
 from paxos_tui.site.addresses import address_of, linked_lab
 from paxos_tui.site.driver import PageDriver
-from paxos_tui.site.guide import STOPPED, Guide, GuideLine
+from paxos_tui.site.guide import IN_PAST, STOPPED, Guide, GuideLine
 from paxos_tui.site.log_text import log_text
 from paxos_tui.site.messages import Opening, Send
 from paxos_tui.site.runner import LoopRunner
@@ -118,6 +118,7 @@ class SiteApp(VisitorApp):
         progress = SiteProgress(course, opening.statuses, partial(send, "event"))
         super().__init__(start, progress, runner, progress.send, timeline=timeline, cluster=cluster)
         self.driver_class = self._make_driver  # type: ignore[assignment]
+        self.viewer.asks_about_cluster = True
         self.set_touch(has_touch=opening.has_touch)
         self.page: PageDriver | None = None
         self._send = send
@@ -165,7 +166,9 @@ class SiteApp(VisitorApp):
             return
         has_load = self._is_load_due or self.submit.has_workload
         line = self._guide.line(self.viewer.home.latest, has_load=has_load)
-        if self.viewer.home.is_stopped and not line.is_last:
+        if not self.viewer.home.follows and not line.is_last:
+            line = GuideLine(line.step, IN_PAST)
+        elif self.viewer.home.is_stopped and not line.is_last:
             line = GuideLine(line.step, STOPPED)
         if line != self._guide_line:
             self._guide_line = line
@@ -174,7 +177,9 @@ class SiteApp(VisitorApp):
     def proceed_in_guide(self) -> None:
         """Do what the guide's button says."""
         if self._guide is not None and self._guide.proceed(self.viewer.home.latest):
+            had_changed = self.viewer.has_changed_cluster
             self.action_do("nodes.toggle_primary")
+            self.viewer.has_changed_cluster = had_changed  # the guide's step is nobody's work
 
     def report_log(self) -> None:
         """Send the message log as text. That takes too long for every frame, so the page asks."""

@@ -32,6 +32,8 @@ TOO_FEW_DISKS: Final = (
     "Too many computers have lost their disks. Load the page again to start anew."
 )
 STOPPED: Final = "You have stopped the cluster. Press space to let it go on."
+IN_PAST: Final = "You are looking at the past. Press End to return to the present."
+NO_PRIMARY: Final = "Wait for a computer to get a ★."
 NO_LOAD: Final = "No new values are being sent. Press w to send more."
 
 
@@ -41,7 +43,7 @@ class Guide:
     def __init__(self) -> None:
         self._has_read_first_step = False
         self._primary = ""  # the last one seen, until it has been replaced
-        self._chosen_before_failure: int | None = None
+        self._last_before_failure: int | None = None  # the highest instance that was proposed
         self._ending: GuideLine | None = None
 
     def proceed(self, view: ClusterView) -> bool:
@@ -50,16 +52,15 @@ class Guide:
         if not self._has_read_first_step:
             self._has_read_first_step = True
             return False
-        return self._chosen_before_failure is None
+        return self._last_before_failure is None
 
     def line(self, view: ClusterView, *, has_load: bool) -> GuideLine:
         """Return the line for the present state of the cluster. Call it in every frame."""
         self._observe(view)
         if self._ending is not None:
             return self._ending
-        if self._chosen_before_failure is not None:
-            waiting = f"{self._primary}, which proposed the values, is down. Another takes over…"
-            return GuideLine(3, _obstacle(view, has_load) or waiting)
+        if self._last_before_failure is not None:
+            return GuideLine(3, _obstacle(view, has_load) or self._takeover_text(view))
         if self._has_read_first_step:
             return self._second_step(view)
         if not view.chosen_count:
@@ -69,31 +70,49 @@ class Guide:
 
     def _second_step(self, view: ClusterView) -> GuideLine:
         if self._primary not in view.primaries:
-            return GuideLine(2, _obstacle(view, has_load=True) or "Wait for a computer to get a ★.")
+            return GuideLine(2, _obstacle(view, has_load=True) or NO_PRIMARY)
         text = f"{self._primary}★ is the primary: the computer that proposes the values."
         return GuideLine(2, f"{text} What if it fails? Press p to find out.", "Make it fail")
+
+    def _takeover_text(self, view: ClusterView) -> str:
+        if successor := self._successor(view):
+            return f"{successor}★ took over. Now watch it get a new value CHOSEN…"
+        if view.nodes[self._primary].status == "up":
+            return NO_PRIMARY
+        return f"{self._primary}, which proposed the values, is down. Another takes over…"
+
+    def _successor(self, view: ClusterView) -> str:
+        return next((name for name in view.primaries if name != self._primary), "")
 
     def _observe(self, view: ClusterView) -> None:
         if self._ending is not None:
             return
-        chosen = view.matrix.highest_chosen
         old = view.nodes.get(self._primary)
-        successor = next((name for name in view.primaries if name != self._primary), "")
-        if self._chosen_before_failure is None:
+        successor = self._successor(view)
+        if self._last_before_failure is None:
             if old is not None and old.status != "up":
-                self._chosen_before_failure = chosen
+                self._last_before_failure = view.matrix.highest
                 self._has_read_first_step = True
             elif len(view.primaries) == 1:
                 self._primary = view.primaries[0]
         elif self._primary in view.primaries and not successor:  # it came back in time
-            self._chosen_before_failure = None
-        elif successor and chosen > self._chosen_before_failure:
+            self._last_before_failure = None
+        elif successor and (first := _first_chosen(view, successor, self._last_before_failure)):
             text = (
-                f"{successor} took over, and the values went on with"
-                f" #{self._chosen_before_failure + 1}. None was lost or changed:"
+                f"{successor} took over, and the values went on with #{first}."
+                " None was lost or changed:"
                 " the instance table has them all, and the log below it keeps every fault."
             )
             self._ending = GuideLine(3, text, "Start the course", is_last=True)
+
+
+def _first_chosen(view: ClusterView, leader: str, after: int) -> int | None:
+    """Return the first instance above `after` that was chosen under the number of `leader`."""
+    for instance in range(after + 1, view.matrix.highest_chosen + 1):
+        decision = view.matrix.chosen.get(instance)
+        if decision is not None and decision[0] == view.nodes[leader].number:
+            return instance
+    return None
 
 
 def _obstacle(view: ClusterView, has_load: bool) -> str:

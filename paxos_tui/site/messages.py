@@ -14,9 +14,8 @@ class Opening(msgspec.Struct):
     """The request for a view, whose address is `#view=argument`.
 
     Args:
-        view: its name; "counterexample" is the lab for the last verdict.
+        view: its name; "file" is the last one read, "counterexample" the lab for the last verdict.
         argument: the id of a lesson or a scenario, a packed branch, or "".
-        files: the names of the chosen files. The next choice changes the working directory.
         statuses: the visitor's results, by lesson id.
         last_lesson: the id of the lesson that they opened last, or "".
         is_guided: whether the live cluster comes with the guide for newcomers.
@@ -25,7 +24,6 @@ class Opening(msgspec.Struct):
 
     view: str
     argument: str = ""
-    files: list[str] = []
     statuses: dict[str, Status] = {}
     last_lesson: str = ""
     is_guided: bool = False

@@ -19,7 +19,7 @@ with importing():
 
     from paxos_engine.lessons.catalog import BUILT_IN, read_course
     from paxos_tui.site.messages import Opening
-    from paxos_tui.text import sentence, visible
+    from paxos_tui.text import sentence, visible, with_full_stop
 
 if TYPE_CHECKING:
     from paxos_tui.grade_report.report import GradeReport
@@ -38,6 +38,7 @@ class Tab:
         self._shows_text = False
         self._app: SiteApp | None = None
         self._report: GradeReport | None = None
+        self._file: Timeline | None = None  # read, but not opened yet
         self._next: tuple[Opening, Timeline | None] | None = None
         self._showing: asyncio.Task[None] | None = None
 
@@ -56,9 +57,7 @@ class Tab:
                 if page:
                     page.resize(columns, rows)
             case ["hidden", is_hidden]:
-                self._is_hidden = is_hidden
-                if self._app is not None:
-                    self._app.set_hidden(is_hidden)
+                self._set_hidden(is_hidden)
             case ["shows_text", shows_text]:
                 self._leave_text_to_page(is_left=shows_text)
             case ["statuses", statuses] if self._app is not None:
@@ -67,6 +66,8 @@ class Tab:
                 self._app.call_later(self._app.proceed_in_guide)
             case ["log", _] if self._app is not None:
                 self._app.call_later(self._app.report_log)
+            case ["read", names]:
+                self.send("read", [names, self._read(names)])
             case ["open", opening]:
                 self._open(msgspec.convert(opening, Opening))
             case ["grade" | "level" as request, source]:
@@ -75,23 +76,31 @@ class Tab:
                 gc.set_threshold(50_000)
                 self._report = grade(source, self.send, with_level=request == "level")
 
+    def _set_hidden(self, is_hidden: bool) -> None:
+        self._is_hidden = is_hidden
+        if self._app is not None:
+            self._app.set_hidden(is_hidden)
+
     def _leave_text_to_page(self, *, is_left: bool) -> None:
         self._shows_text = is_left
         if self._app is not None:
             self._app.leave_text_to_page(is_left=is_left)
 
+    def _read(self, names: list[str]) -> str:
+        """Read files of the working directory for the view "file"; return their fault, or ""."""
+        with importing():
+            from paxos_tui.site.console import file_timeline
+        self._file = None
+        try:
+            self._file = file_timeline([Path(name).absolute() for name in names])
+        except (ValueError, OSError) as error:
+            reason = str(error).replace(f"{Path.cwd()}/", "")  # the worker's own folder
+            return visible(with_full_stop(reason), full=True)
+        return ""
+
     def _open(self, opening: Opening) -> None:
-        timeline = None
-        if opening.files:  # they are read first, so that a wrong one does not end the console
-            with importing():
-                from paxos_tui.site.console import file_timeline
-            try:
-                timeline = file_timeline([Path(name).absolute() for name in opening.files])
-            except (ValueError, OSError) as error:
-                reason = str(error).replace(f"{Path.cwd()}/", "")  # the worker's own folder
-                self.send("unreadable", [visible(reason, full=True), self._app is not None])
-                return
-        self._next = opening, timeline
+        self._next = opening, self._file if opening.view == "file" else None
+        self._file = None
         if self._app is not None:
             self._app.request_exit(0)
         if self._showing is None or self._showing.done():

@@ -68,7 +68,7 @@ class Reading(msgspec.Struct, tag="reading"):
         paragraphs: the text of its page.
         moves: the lab's branch and its moves up to the cursor, which are only shown.
         news: the last move and the status message, which are only read out.
-        unsaved: the warning that `q` would give about the lab's moves, or "".
+        unsaved: the warning that `q` would give about the visitor's work, or "".
     """
 
     lesson: str = ""

@@ -64,6 +64,25 @@ def test_the_three_steps_wait_for_what_they_describe(visit):
     assert visit.line() == ending
 
 
+def test_it_names_the_successor_at_once_and_then_a_value_that_only_the_successor_proposed(visit):
+    cluster = visit.cluster
+    (primary,) = visit.view().primaries
+    last = cluster.submit("a").result().instance
+    visit.line()
+    others = set(cluster.nodes) - {primary, "A1"}
+    cluster.faults.partition([{primary, "A1"}, others])
+    cluster.submit("b")
+    until(lambda: visit.view().matrix.highest > last)
+    cluster.fail(primary)
+    cluster.faults.heal()
+    visit.see("is down")
+    until(lambda: visit.view().primaries)
+    (successor,) = visit.view().primaries
+    assert visit.line().text.startswith(f"{successor}★ took over.")
+    cluster.submit("c").result()
+    assert f"went on with #{last + 2}." in visit.see("went on").text
+
+
 def test_a_primary_that_comes_back_at_once_is_no_takeover(visit):
     (primary,) = visit.view().primaries
     visit.line()

@@ -17,6 +17,7 @@ class ClusterHandler(Handler):
 
     def show_present(self) -> None:
         """Go to where a change is visible. A prompt that may yet be cancelled must not do so."""
+        self.viewer.has_changed_cluster = True
         if self.timeline.is_seeking or not self.timeline.is_now:
             self.seek.now(keep_explanation=self.main.explains_blocked_command)
 

@@ -1,4 +1,4 @@
-// The question before a page ends a console whose lab has unsaved moves.
+// The question before a page ends a console with unsaved work.
 // It uses neither `confirm` nor a form, since an iframe's sandbox may block both.
 
 const dialog = Object.assign(document.createElement("dialog"), { className: "card" });
@@ -14,7 +14,7 @@ let lastClose = Promise.resolve();
 
 /**
  * Returns whether the visitor wants to leave. Enter says yes and Escape no, as after `q`.
- * @param {string} warning the text about the moves, or "" if there is nothing to ask
+ * @param {string} warning the text about the work, or "" if there is nothing to ask
  * @returns {Promise<boolean>}
  */
 export async function confirmLeaving(warning) {

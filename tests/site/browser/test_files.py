@@ -141,7 +141,7 @@ async def test_a_wrong_file_a_recording_and_code_are_opened(site, tmp_path):
     async with visit(tmp_path, f"{site}#scenario=S04") as page:
         await opened(page, "#scenario=S04")
         await choose(page, ROOT / "LICENSE")
-        await see_hint(page, "LICENSE is no recording", "#message")
+        await see_hint(page, "LICENSE is not a recording", "#message")
         await opened(page, "#scenario=S04")
         await choose(page, ROOT / "tests/tui/traces/gap.jsonl")
         await see(page, "replay gap.jsonl")

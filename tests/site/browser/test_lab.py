@@ -5,12 +5,16 @@ import re
 
 from benchmarks.browser.site import see
 from benchmarks.grading.paxos_variants import variant
+from paxos_engine.lab import Lab
+from paxos_tui.site.addresses import address_of
+from paxos_tui.timeline.lab import LabTimeline
 from tests.grader.files import REPEATED_PROMISE
 from tests.layers import ROOT
 from tests.site.browser.pages import (
     IN_BROWSER,
     choose,
     click,
+    click_singly,
     grade,
     holds,
     make_moves,
@@ -94,9 +98,8 @@ async def test_no_way_out_of_a_lab_discards_its_moves_without_a_question(site, t
         await asks_and_stays(page)
         assert await page.evaluate(HOLDS_BACK_CLOSING)
         await choose(page, ROOT / "LICENSE")
-        await holds(page, QUESTION)
-        await press(page, "enter")
-        await see_hint(page, "LICENSE is no recording", "#message")
+        await see_hint(page, "LICENSE is not a recording", "#message")
+        assert not await page.evaluate(QUESTION)
         await see(page, r"move 1\b")
         await click(page, "nav a[href='#grade']")
         await holds(page, QUESTION)
@@ -128,6 +131,62 @@ async def test_the_menu_asks_about_a_branch_that_is_not_shown_and_not_saved(site
         await asks_and_stays(page, "3 unsaved moves", "Escape, Tab to choose branch A")
 
 
+async def test_a_cluster_is_left_without_a_question_only_if_the_visitor_has_just_watched(
+    site, tmp_path
+):
+    async with visit(tmp_path, f"{site}#live") as page:
+        await see(page, r"reply #\d")
+        await press(page, "s")
+        await press(page, "escape")
+        await see_hint(page, "is CHOSEN", "#guide")
+        await click(page, "#proceed")
+        await see_hint(page, "is the primary", "#guide")
+        await click_singly(page, "#proceed")
+        await see_hint(page, "took over, and", "#guide")
+        await click(page, "nav a[href='#course']")
+        await opened(page, "#lesson=")
+        await click(page, "nav a[href='#live']")
+        await see(page, r"reply #\d")
+        await press(page, "s z o e enter")
+        await see(page, r"accept #\d+ zoe")
+        await holds(page, HOLDS_BACK_CLOSING)
+        await press(page, "- space")
+        moment = (await see(page, r"STOPPED [\d.]+ s"))[0]
+        for script in ("""document.querySelector("[href='#course']").click()""", "history.back()"):
+            await page.evaluate(script)
+            await see(page, "The live cluster will end, with what you have done in it. Leave")
+            await press(page, "escape")
+            await holds(
+                page, f"!{QUESTION} && document.activeElement.closest('#terminal') !== null"
+            )
+        await see(page, moment)
+        await press(page, "q")
+        await see(page, "(?s)The live cluster will end.*Quit")
+
+
+async def test_back_returns_to_the_moves_of_a_link_from_a_file_and_from_a_scenario(site, tmp_path):
+    lab = Lab()
+    lab.save(tmp_path / "saved")
+    for _ in range(2):
+        lab.do("run-on")
+    link = address_of(LabTimeline(lab))  # what a reload finds in the address
+    async with visit(tmp_path, f"{site}#{link}") as page:
+        await see(page, r"move 2\b")
+        await opened(page, "#lab=")
+        await choose(page, tmp_path / "saved.toml")
+        await see(page, "A branch from the lab")
+        await holds(page, "!location.hash")
+        await page.evaluate("history.back()")
+        await see(page, r"move 2\b")
+        await opened(page, "#lab=")
+        await press(page, "o")
+        await see(page, "Type to filter")
+        await press(page, "enter")
+        await opened(page, "#scenario=")
+        await page.evaluate("history.back()")
+        await see(page, r"move 2\b")
+
+
 async def test_the_manuals_sandbox_lets_a_visitor_leave_a_lab_and_open_the_manual(site, tmp_path):
     manual = (ROOT / "docs/reference/site.md").read_text(encoding="utf-8")
     [sandbox] = re.findall("`(allow-scripts [^`]*)`", manual)
@@ -155,6 +214,8 @@ async def test_back_and_q_ask_once_about_the_moves_after_a_counterexample(site, 
         await opened(page, "#grade")
         await grade(page, variant(REPEATED_PROMISE))
         await see(page, "NOT SAFE")
+        await choose(page, ROOT / "LICENSE")
+        await see_hint(page, "LICENSE is not a recording", "#message")
         await click(page, "#counterexample")
         await see(page, "is the cause: ")
         await page.press("End")
@@ -162,6 +223,12 @@ async def test_back_and_q_ask_once_about_the_moves_after_a_counterexample(site, 
             while not await page.evaluate(HOLDS_BACK_CLOSING):
                 await press(page, "1")
                 await asyncio.sleep(0.3)
+        await choose(page, ROOT / "Makefile")
+        await see_hint(page, "Makefile is not a recording", "#message")
+        await choose(page, ROOT / "tests/tui/traces/gap.jsonl")
+        await holds(page, QUESTION)
+        await press(page, "escape")
+        await holds(page, f"!{QUESTION}")
         await page.evaluate("history.back()")
         await holds(page, "document.activeElement.value === 'leave'")
         await press(page, "escape")

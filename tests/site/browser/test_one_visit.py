@@ -118,6 +118,43 @@ async def test_a_refusal_is_whole_begins_with_its_reason_and_goes_with_a_key(pag
     assert "these moves need your own Paxos." in message
 
 
+PICTURE = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + bytes(range(256))
+
+
+async def test_a_refusal_gives_the_cause_and_lists_the_kinds_only_for_a_wrong_one(page, tmp_path):
+    branch = Lab().export("x")[0]
+    (tmp_path / "a.png").write_bytes(PICTURE)
+    (tmp_path / "b.jpg").write_bytes(b"\xff\xd8\xff\xe0\0\x10JFIF\0")
+    (tmp_path / "typo.toml").write_text(branch.replace("say =", "sayy ="))
+    Lab().save(tmp_path / "first")
+    Lab.from_scenario(tmp_path / "first.toml").save(tmp_path / "second")
+    wrong_kind = (
+        "is not a recording or a scenario. The site also opens saved branches and Python files."
+    )
+    endings = {
+        "a.png": f"a.png {wrong_kind}",
+        "b.jpg": f"b.jpg {wrong_kind}",
+        "typo.toml": "did you mean 'say'?",
+        "second.toml": "first.toml is missing. Choose it together with second.toml.",
+    }
+    await open_lab(page)
+    for name, ending in endings.items():
+        await choose(page, tmp_path / name)
+        assert (await message_about(page, name)).endswith(ending)
+
+
+async def test_a_picture_leaves_the_editor_as_it_is_and_a_recording_opens(page, tmp_path):
+    (picture := tmp_path / "photo.png").write_bytes(PICTURE)
+    await open_editor(page)
+    await choose(page, picture)
+    await see_hint(page, "photo.png", "body")
+    assert await page.evaluate("document.querySelector('#editor').checkVisibility()")
+    assert await page.evaluate("document.querySelector('#notice').hidden")
+    assert await page.evaluate("document.querySelector('#grade').textContent") == "Grade"
+    await choose(page, ROOT / "tests/tui/traces/gap.jsonl")
+    await see(page, "replay gap.jsonl")
+
+
 async def test_no_question_is_asked_about_moves_that_are_gone(page, tmp_path):
     (code := tmp_path / "mine.py").write_text("# mine")
     await open_lab(page)
@@ -127,9 +164,11 @@ async def test_no_question_is_asked_about_moves_that_are_gone(page, tmp_path):
     await leave(page)
     await opened(page, "#grade")
     await choose(page, ROOT / "LICENSE")
-    await see(page, "LICENSE")
+    await see_hint(page, "LICENSE", "#message")
     await choose(page, ROOT / "Makefile")
-    assert "unsaved" not in (await see(page, "Makefile|unsaved move"))[0]
+    await see_hint(page, "Makefile", "#message")
+    await choose(page, ROOT / "tests/tui/traces/gap.jsonl")
+    assert "unsaved" not in (await see(page, "replay gap.jsonl|unsaved move"))[0]
 
 
 async def test_the_news_of_a_replaced_text_goes_with_the_next_click(page, tmp_path):
