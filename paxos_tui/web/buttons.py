@@ -21,7 +21,7 @@ from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.guide import TASK_KEYS
 from paxos_tui.course.session import LessonSession
 from paxos_tui.prose import readable
-from paxos_tui.timeline.timeline import Timeline
+from paxos_tui.web.cluster_buttons import cluster_bar
 from paxos_tui.web.lesson_buttons import lesson_buttons
 from paxos_tui.web.protocol import MAX_BUTTONS, Button, ButtonBar, LessonText, TextField
 
@@ -35,6 +35,8 @@ def button_bar(app: PaxosApp) -> ButtonBar:
         return ButtonBar([Button("enter", "filter"), Button("escape", "show all")], field=field)
     if (lesson := as_lesson(app.timeline)) is not None:
         return _lesson_bar(app, lesson.session)
+    if app.timeline.is_live:
+        return cluster_bar(app, list(_palette_buttons(app)))
     buttons = _main_buttons(app)
     return ButtonBar(buttons, _more_buttons(app, buttons))
 
@@ -82,24 +84,14 @@ def _main_buttons(app: PaxosApp) -> list[Button]:
     kept = [entry for entry in entries if entry.is_pinned or entry.is_remedy]
     usual = [_footer_button(entry) for entry in entries if entry not in kept]
     last = [_footer_button(entry) for entry in kept]
-    if app.timeline.pace is not None and app.timeline.follows:
-        last = [*_pace_buttons(app.timeline), *last]
-    if app.timeline.is_slow:  # it would end slow motion, and its place is needed
-        usual = [button for button in usual if button.key != "G"]
+    if app.timeline.is_recorded:
+        last = [Button("-", "slower"), Button("+", "faster"), Button(".", "step"), *last]
     is_in_past = not (app.timeline.follows or app.timeline.is_recorded)
     if is_in_past or app.main.table() is not None:  # a swipe or a tap has selected a line
         enter = [button for button in usual if button.key == "enter"]
         usual = [button for button in usual if button.key != "enter"]
         last = [*enter, _button(find_action("now")), *last]
     return [*usual[: MAX_BUTTONS - len(last)], *last]
-
-
-def _pace_buttons(timeline: Timeline) -> list[Button]:
-    """Return the buttons of slow motion, for the present of a live cluster."""
-    if not timeline.is_slow:
-        return [Button("-", "slow motion")]
-    space = Button("space", "go on" if timeline.is_stopped else "stop", timeline.is_stopped)
-    return [space, Button("+", "faster"), Button("-", "slower")]
 
 
 def _footer_button(entry: FooterEntry) -> Button:

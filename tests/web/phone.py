@@ -139,9 +139,9 @@ class Phone(Page):
 
 
 @asynccontextmanager
-async def on_phone(folder, url):
+async def on_phone(folder, url, script=""):
     """Yield an upright phone that has opened `url`."""
     async with chromium(folder / "chromium", Phone) as browser:
-        phone = await browser.open(await browser.new_profile(folder), url, UPRIGHT)
+        phone = await browser.open(await browser.new_profile(folder), url, UPRIGHT, script)
         yield phone
         assert phone.errors == []

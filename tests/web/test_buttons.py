@@ -7,6 +7,7 @@ from contextlib import asynccontextmanager
 import msgspec
 import pytest
 
+from paxos_engine import ClusterConfig
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.screens.chart import ChartScreen
@@ -105,6 +106,38 @@ async def test_a_selected_line_has_buttons_to_open_it_and_to_follow_again(keys):
         await console.submit("x")
         await console.press(*keys)
         assert {"enter", "end"} <= {button.key for button in button_bar(console.app).buttons}
+
+
+async def test_the_buttons_of_a_cluster_keep_their_places_and_say_what_they_will_do():
+    def buttons():
+        bar = button_bar(console.app)
+        return {button.key: button for button in (*bar.buttons, *bar.more)}
+
+    async with open_console() as console:
+        await console.submit("x")
+        places = list(buttons())
+        steps = [
+            ("minus", "space", "stop", "end ."),
+            ("space", "space", "go on", "end"),
+            ("up", "space", "play", "L"),
+            ("end", "-", "slower", "end"),
+            ("plus", "-", "slow motion", "L end + ."),
+            ("1", "1", "recover A1", "L end + ."),
+            ("p", "p", "recover L2", "L end + ."),
+        ]
+        for pressed, key, label, disabled in steps:
+            await console.press(pressed)
+            assert list(buttons()) == places
+            assert buttons()[key].label == label
+            shown = places[:MAX_BUTTONS]
+            assert [key for key in shown if buttons()[key].is_disabled] == disabled.split()
+
+
+async def test_the_top_line_keeps_its_note_on_hidden_nodes_in_slow_motion():
+    async with open_console((60, 24), ClusterConfig(acceptors=9)) as console:
+        await console.press("minus")
+        await console.wait_for_text("SLOW MOTION")
+        assert "3 nodes hidden" in console.top()
 
 
 def test_the_page_can_press_every_key_that_has_a_name():

@@ -80,7 +80,7 @@ class PromptScreen(DialogScreen[str | None]):
     AUTO_FOCUS = None
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss(None)", "Cancel"),
-        Binding("enter", "answer", "Answer"),
+        Binding("enter", "answer", "Submit"),
         Binding("up", "recall(-1)", "Earlier", priority=True),
         Binding("down", "recall(1)", "Later", priority=True),
     ]

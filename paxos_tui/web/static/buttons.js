@@ -45,6 +45,10 @@ const NEW_PAGE_MS = 500;
 /** How long to wait for the next page, in case the key was lost with the connection. */
 const PAGE_TIMEOUT_MS = 10_000;
 
+/** Measures the words of a label, so that touch.css can shrink one that would not fit. */
+const ruler = /** @type {CanvasRenderingContext2D} */ (element("canvas", {}).getContext("2d"));
+ruler.font = "100px system-ui, sans-serif";
+
 /**
  * @template {keyof HTMLElementTagNameMap} Tag
  * @param {Tag} tag
@@ -62,6 +66,8 @@ function element(tag, properties) {
 function keyButton({ key, label, is_on, is_refused, is_disabled, turns_page }) {
   const button = element("button", { type: "button", value: key, disabled: Boolean(is_disabled) });
   button.append(element("kbd", { textContent: key }), element("span", { textContent: label }));
+  const ems = Math.max(...label.split(" ").map((word) => ruler.measureText(word).width / 100));
+  button.style.cssText = `--letters: ${key.length}; --ems: ${ems}`;
   button.classList.toggle("refused", Boolean(is_refused));
   button.classList.toggle("turns-page", Boolean(turns_page));
   if (is_on) button.ariaPressed = "true";
@@ -80,7 +86,7 @@ function fill(group, buttons) {
     else if (old.value !== button.value) old.replaceWith(button);
     else if (!old.isEqualNode(button)) {
       const { className, disabled, ariaPressed } = button;
-      Object.assign(old, { className, disabled, ariaPressed });
+      Object.assign(old, { className, disabled, ariaPressed, style: button.style.cssText });
       old.replaceChildren(...button.children);
     }
   });

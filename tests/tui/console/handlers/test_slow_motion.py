@@ -401,12 +401,12 @@ async def test_a_phone_has_buttons_for_slow_motion():
         return [(button.key, button.label) for button in bar]
 
     async with slow_console() as console:
-        assert buttons()[-4:-1] == [("space", "stop"), ("+", "faster"), ("-", "slower")]
-        assert {"s", "p", "r", "x"} <= dict(buttons()).keys()
+        assert buttons()[-4:-1] == [("-", "slower"), ("space", "stop"), ("+", "faster")]
+        assert {"s", "p", "x", "L", "%", "."} <= dict(buttons()).keys()
         await console.press("space")
         assert ("space", "go on") in buttons()
         await console.press("plus")
-        assert buttons()[-2] == ("-", "slow motion")
+        assert buttons()[-4] == ("-", "slow motion")
 
 
 WALK_KEYS = (
