@@ -28,7 +28,7 @@ FLAGS: Final = (
 KEY_CODES: Final = {
     "Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, " ": 32, "End": 35, "ArrowLeft": 37,
     "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40, "!": 49, "*": 56, ".": 190, ">": 190,
-    "?": 191,
+    "?": 191, "-": 189,
 }  # fmt: skip
 
 NAVIGATION_ERRORS: Final = (
