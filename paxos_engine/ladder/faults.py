@@ -8,6 +8,8 @@ from paxos_engine.faults.rules import CALM, FaultRules
 from paxos_engine.ladder.network import cut_off, describe_change, single_faults
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
+from paxos_engine.trace.milestones import DOWN_OR_UP
+from paxos_engine.trace.view.resync import implied_status
 
 FAULT_MERGE_SECONDS: Final = 0.002
 """Fault plan changes within this time share a row; cutting ten links is ten changes."""
@@ -121,7 +123,8 @@ class FaultRows:
 
     def on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         """Add a row for events that are missing from the trace."""
-        self._update_fault_state(down=frozenset())  # recoveries may be among them
+        unseen = self._table.fault_state.unseen.union(event.nodes)
+        self._update_fault_state(down=frozenset(), unseen=unseen)  # recoveries may be among them
         self._table.add_event_row(entry, "missing", count=event.count, why=event.reason)
         self._table.totals.skips += 1
 
@@ -131,6 +134,14 @@ class FaultRows:
         if last is None or last.event is not type(entry.event):
             return False
         return entry.t < last.t + FAULT_MERGE_SECONDS
+
+    def infer_status(self, entry: ev.Entry) -> None:
+        """Note whether an unseen node is up or down, if its `entry` shows that."""
+        status = implied_status(entry.event)
+        if status or isinstance(entry.event, DOWN_OR_UP):
+            state = self._table.fault_state
+            down = state.down if status == "up" else state.down | {entry.node}
+            self._update_fault_state(down=down, unseen=state.unseen - {entry.node})
 
     def _update_cut_off(self) -> None:
         if header := self._table.header:

@@ -57,6 +57,15 @@ CHANGING_GROUPS: Final = (Group.SUBMIT, *FAULT_GROUPS)
 LAB_GROUPS: Final = (Group.LAB, Group.BRANCH, Group.LESSON)
 """The groups that exist only in the lab. Elsewhere their keys have the usual meaning."""
 
+_RIGHT_IN_PREVIEW: Final = {
+    Group.TIME: "event forward moment now other_rules play row rows seek speed start step"
+    " violation",
+    Group.LOOK: "back clear filter help lists messages next_node next_scenario next_theme"
+    " node_panes palette quit redraw scenarios screenshot show_pane zoom",
+    Group.COURSE: "hint lessons solution",
+    Group.ENTER: "resume",
+}
+
 
 def reads_cursor(name: str) -> bool:
     """Return whether the result of an action depends on where the cursor stops."""
@@ -66,11 +75,10 @@ def reads_cursor(name: str) -> bool:
     return name in (*readers, *steps, *lab_entries) or resolve(name)[0] is Group.WHY
 
 
-def needs_past(name: str) -> bool:
-    """Return whether the result of an action depends on all events before the cursor."""
-    exports = ("look.copy", "look.export_rows", "look.save_range")
-    others = ("look.chart", "look.about", "enter.lab", "enter.what_if", "time.interest")
-    return name in (*exports, *others) or resolve(name)[0] is Group.WHY
+def works_in_preview(name: str) -> bool:
+    """Return whether an action is right without the earlier events. Any other waits for them."""
+    group, method = resolve(name)
+    return method in _RIGHT_IN_PREVIEW.get(group, "").split()
 
 
 def resolve(name: str) -> tuple[Group, str]:

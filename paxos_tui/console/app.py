@@ -25,9 +25,9 @@ from paxos_tui.console.actions import (
     QUIT_BINDING,
     REDRAW_BINDING,
     Group,
-    needs_past,
     reads_cursor,
     resolve,
+    works_in_preview,
 )
 from paxos_tui.console.alt_keys import AltKeyFilter
 from paxos_tui.console.crash_report import report_crash, save_unsaved_moves
@@ -385,7 +385,7 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
             return  # a late click must not change the run under a dialog that is about it
         if self.submit is not None:
             self.submit.submit_typed()  # keys take effect in the order in which they were typed
-        group, method = resolve(name)
+        group, _ = resolve(name)
         self.main.note_action(name)
         if ignored := self._alt_keys.refusal(name):
             self.dialogs.warn(ignored)
@@ -397,11 +397,14 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
             self.dialogs.warn("This is a scenario. Press escape to return to the cluster.")
         elif reason := refusal(self.timeline, name, args):
             self.dialogs.warn(f"{reason}.")
-        elif needs_past(name) and self.timeline.view.is_preview:
-            self.time.await_past(partial(self.action_do, name, *args))
-        elif name == "why.here" and self.time.open_fold():
+        elif works_in_preview(name) or self.time.await_past(partial(self.action_do, name, *args)):
+            self._do_as_usual(name, *args)
+
+    def _do_as_usual(self, name: str, *args: int | str) -> None:
+        group, method = resolve(name)
+        if name == "why.here" and self.time.open_fold():
             return
-        elif not reads_cursor(name) or self.time.await_seek(partial(self.action_do, name, *args)):
+        if not reads_cursor(name) or self.time.await_seek(partial(self.action_do, name, *args)):
             if group in FAULT_GROUPS:
                 self._scheduler.expect_effect()
             getattr(self.handlers.usual[group](), method)(*args)

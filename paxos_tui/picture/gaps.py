@@ -10,7 +10,6 @@ from paxos_engine import ClusterView, words
 from paxos_engine.trace.view.gap_causes import GapCause
 from paxos_engine.trace.view.gap_ranges import PROPOSED, GapRange
 from paxos_engine.trace.view.gaplog import FILLED
-from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.text import Quoted, fit, visible
@@ -67,7 +66,7 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
         height: the number of lines, including the heading.
         key: the key that makes a gap; "" if none can be made.
     """
-    gaps = [] if view.is_preview else _by_importance(view.gap_ranges)
+    gaps = _by_importance(view.gap_ranges)
     if not gaps:
         empty = [Part("  "), *_no_gaps(view, key)]
         lines = [pane_heading(TITLE, width, inline=empty)]
@@ -159,8 +158,6 @@ def _by_time(gaps: Sequence[GapRange]) -> list[GapRange]:
 def _no_gaps(view: ClusterView, key: str) -> list[Part]:
     if view.header is not None and view.header.level == "counters":
         return [Part("not recorded at this trace level", "dim")]
-    if view.is_preview:  # a gap's cause and its bounds may lie far back
-        return [Part(NOT_READ, "dim")]
     none = "none seen" if view.skipped else "none so far"
     if not key:
         return [Part(none, "dim")]

@@ -45,13 +45,14 @@ class HeartbeatClock(NamedTuple):
 
 
 def heartbeat_clock(view: ClusterView) -> HeartbeatClock | None:
-    """Measure the heartbeat interval; return None without a heartbeat, or too few in a preview."""
+    """Measure the heartbeat interval; return None without a heartbeat, or if a preview cannot."""
     nodes = [node for node in view.nodes.values() if node.heartbeats]
     if not nodes:
         return None
     # The sender's own times are free of the network's losses and delays.
     sender = max(nodes, key=lambda node: (node.heartbeat_from == node.name, node.heartbeats[-1]))
-    if view.is_preview and len(sender.heartbeats) <= MAX_SAMPLES:
+    # Without messages, beats are told apart by who heard the last one, back to the very first.
+    if view.is_preview and (len(sender.heartbeats) <= MAX_SAMPLES or not view.tells_messages):
         return None
     latest = islice(reversed(sender.heartbeats), MAX_SAMPLES + 1)
     gaps = [later - earlier for later, earlier in pairwise(latest)]

@@ -312,6 +312,8 @@ def draw_lifelines(canvas: Canvas, setting: FaultState, columns: Columns, glyphs
     for name, x in columns.positions.items():
         if name in setting.down:
             canvas.put(x, glyphs.down, "down")
+        elif name in setting.unseen:
+            canvas.put(x, "?", "dim")
         elif name in setting.cut_off:
             canvas.put(x, glyphs.cut_off, "dim")
         else:

@@ -17,7 +17,8 @@ or paints, so the screen treats every kind of run alike. `Timeline` holds four p
 - The *log* owns the selection, the filter and the opened folds. Selecting a line moves the cursor.
 
 After a far jump in a file, the screen first shows a *preview* (`previewing.py`): another cursor,
-with a source and an index of its own, which begin shortly before the target.
+with a source and an index of its own, which begin shortly before the target. A pane shows it only
+as far as it declares (`Drawn.in_preview`), and an action waits unless `works_in_preview` says so.
 
 What always holds:
 

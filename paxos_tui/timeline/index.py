@@ -227,16 +227,21 @@ class RecordedIndex(TraceIndex):
     Args:
         source: the run.
         search: takes over the long searches for a format error, which otherwise block `advance`.
+        is_preview: whether the source is an excerpt, whose earlier events are yet to be read.
     """
 
-    def __init__(self, source: Source, search: CauseSearch | None = None) -> None:
+    def __init__(
+        self, source: Source, search: CauseSearch | None = None, *, is_preview: bool = False
+    ) -> None:
         self._source = source
         self._reader = source.read(source.start)
         self._ended = False
         self._places = Checkpoints[Place]()  # also those of checkpoints that were dropped
         self._checker = RecordingChecker(source.header, partial(_reread, source))
         self._format_error_at_end: FormatError | None = None  # more lines may still repair it
-        super().__init__(source.start, ClusterView(kept=INSTANCES_KEPT))
+        view = ClusterView(kept=INSTANCES_KEPT)
+        view.is_preview = is_preview
+        super().__init__(source.start, view)
         self._record(source.start.entry, self._checker.observe(source.start.entry))
         self._search = search
         self._held: tuple[Entry, Future[CheckedEntry]] | None = None  # until the search ends

@@ -1,8 +1,8 @@
 """Shows a far moment of a recording at once, from the few thousand events before it.
 
 Such a *preview* is a cursor in a recording that began late. Whatever the screen draws from it is
-either what the exact cursor will show, or is marked as not read (`ClusterView.is_preview`). The
-exact cursor follows in the background, and takes over when it has reached the same event.
+either what the exact cursor will show, or is marked as not read. The exact cursor follows in the
+background, and takes over when it has reached the same event.
 """
 
 import math
@@ -12,7 +12,17 @@ from typing import Final, NamedTuple
 
 from paxos_engine import Entry, TraceFile, Violation
 from paxos_engine.progress import unfinished_percent
-from paxos_engine.trace.recording.excerpt import by_instance, by_seq, by_time, excerpt_from
+from paxos_engine.trace.recording.excerpt import (
+    Bisector,
+    Entrance,
+    Excerpt,
+    by_instance,
+    by_seq,
+    by_time,
+    search_instance,
+)
+from paxos_engine.trace.recording.files import DamagedFile
+from paxos_engine.trace.recording.tracefile import readable_entries
 from paxos_tui.timeline.cause_search import CauseSearch
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor
 from paxos_tui.timeline.index import RecordedIndex
@@ -26,11 +36,14 @@ CHUNK: Final = 50
 LEAD_IN: Final = 6_000
 """Events that a preview reads before its target."""
 
-WARM_UP: Final = 1_500
-"""The first of them, which are never shown: their rounds of messages have begun earlier."""
+LEAD_IN_BYTES: Final = 32 << 20
+"""If their lines are longer than this, it reads fewer."""
 
-MIN_SKIPPED: Final = 4_000
-"""A preview that would leave out fewer events is not worth it."""
+WARM_UP: Final = 1 / 4
+"""The first part of them, which is never shown: its rounds of messages have begun earlier."""
+
+MIN_SKIPPED: Final = 2 / 3
+"""A preview that would leave out less than this part of what it reads is not worth it."""
 
 MAX_COUNTED_CHUNKS: Final = 512
 """Chunks of the file that a jump waits to be counted, because that finds the fault plan."""
@@ -42,12 +55,14 @@ class _Jump(NamedTuple):
     Args:
         label: its goal, for the user.
         move: sends a cursor there.
-        find: returns an entry near the goal, if a preview can be made.
+        bisector: makes what finds the goal in the file, if a preview can be made.
+        key: what that has to find.
     """
 
     label: str
     move: Callable[[Cursor], None]
-    find: Callable[[], Entry | None] = lambda: None
+    bisector: Callable[[TraceFile], Bisector] | None = None
+    key: float = math.inf
 
 
 class PreviewingTimeline(RecordedTimeline):
@@ -70,9 +85,9 @@ class PreviewingTimeline(RecordedTimeline):
         return self.cursor is not self._exact
 
     @property
-    def is_seeking(self) -> bool:
-        """Whether a jump or the cursor is on its way."""
-        return self._steps is not None or super().is_seeking
+    def is_jumping(self) -> bool:
+        """Whether a jump is on its way, which may end in a preview."""
+        return self._steps is not None
 
     @property
     def seek_percent(self) -> int:
@@ -130,23 +145,22 @@ class PreviewingTimeline(RecordedTimeline):
         """Go to the end of what is recorded, and close all folds."""
         self.log.close_folds()
         move = Cursor.follow if self._file.is_growing else Cursor.go_to_end
-        self._begin(_Jump("the end", move, lambda: by_seq(self._file).find(math.inf)))
+        self._begin(_Jump("the end", move, by_seq))
 
     def go_to_event(self, seq: int) -> None:
         """Go to event `seq`."""
         move = methodcaller("go_to_event", seq)
-        self._begin(_Jump(f"event {seq:,}", move, lambda: by_seq(self._file).find(seq)))
+        self._begin(_Jump(f"event {seq:,}", move, by_seq, seq))
 
     def go_to_time(self, seconds: float) -> None:
         """Go to the last event at or before `seconds`."""
         move = methodcaller("go_to_time", seconds)
-        self._begin(_Jump(f"{seconds:g} s", move, lambda: by_time(self._file).find(seconds)))
+        self._begin(_Jump(f"{seconds:g} s", move, by_time, seconds))
 
     def go_to_instance(self, instance: int) -> None:
         """Go to the first event that names `instance`."""
         move = methodcaller("go_to_instance", instance)
-        label = f"instance {instance:,}"
-        self._begin(_Jump(label, move, lambda: by_instance(self._file).find(instance)))
+        self._begin(_Jump(f"instance {instance:,}", move, by_instance, instance))
 
     def finish_seek(self) -> None:
         """Complete the pending jump or seek at once."""
@@ -205,21 +219,22 @@ class PreviewingTimeline(RecordedTimeline):
         """Begin a jump. Without a preview, it is an ordinary seek."""
         self._drop_jump()
         self._jump = jump
-        goal = None
-        if not (self.header.is_foreign or self._exact.is_indexed):
-            goal = jump.find()
-        if goal and goal.seq < self._exact.index.place.entry.seq + LEAD_IN + MIN_SKIPPED:
-            goal = None
-        if goal or self._is_preview:
+        is_plain_seek = self.header.is_foreign or self._exact.is_indexed
+        bisector = jump.bisector(self._file) if jump.bisector and not is_plain_seek else None
+        if bisector or self._is_preview:
             if self.cursor.target is not None:
                 self.cursor.cancel_seek()
-            self._steps = self._approach(jump, goal)
+            self._steps = self._approach(jump, bisector)
             self._share = 0.0
         else:
             jump.move(self._exact)
 
-    def _approach(self, jump: _Jump, goal: Entry | None) -> Steps[None]:
-        """Show a preview near `goal`, or else the exact cursor. The old place stays until then."""
+    def _approach(self, jump: _Jump, bisector: Bisector | None) -> Steps[None]:
+        """Show a preview of the goal, or else the exact cursor. The old place stays until then."""
+        goal = bisector.find(jump.key) if bisector else None
+        if bisector and (yield from self._is_absent(jump, bisector, goal)):
+            self.cursor.missed = jump.label
+            return
         if goal and (yield from self._preview(jump, goal)):
             return
         exact = self._exact
@@ -233,17 +248,48 @@ class PreviewingTimeline(RecordedTimeline):
         elif self._is_preview:
             self._show(exact)
 
+    def _is_absent(self, jump: _Jump, bisector: Bisector, goal: Entry | None) -> Steps[bool]:
+        """Return whether the file surely lacks a jump's target. `goal` is the nearest entry."""
+        if jump.key == math.inf or (goal and bisector.key(goal) >= jump.key):
+            return False
+        if jump.bisector is by_instance:  # instances are not named in order
+            return not (yield from search_instance(self._file, int(jump.key)))
+        while goal and self._count_lines():
+            yield self._file.counted_share
+        last = bisector.find(jump.key)  # the file may have grown
+        if last is None or self._file.lines > last.seq + 1:  # as if two runs were joined
+            return False
+        return bisector.key(last) < jump.key
+
+    def _find_lead_in(self, goal: Entry) -> tuple[Entrance, Entry] | None:
+        """Return where a preview of `goal` begins, and its first entry; None if it has none."""
+        count = min(LEAD_IN, goal.seq)
+        try:
+            entrance = Entrance(self._file, goal.seq - count)
+            while (fitting := entrance.count_fitting(count, LEAD_IN_BYTES)) < count:
+                count = min(fitting, count // 2)
+                entrance = Entrance(self._file, goal.seq - count)
+            first = next(readable_entries(entrance.lines()), None)
+        except DamagedFile, OSError:  # the exact cursor will report it
+            return None
+        if first is None or first.seq <= self._exact.index.place.entry.seq + MIN_SKIPPED * count:
+            return None
+        return entrance, first
+
     def _preview(self, jump: _Jump, goal: Entry) -> Steps[bool]:
         """Make and show a preview; return False if there is none that has the jump's target."""
+        if (lead_in := self._find_lead_in(goal)) is None:
+            return False
+        entrance, first = lead_in
         for _ in range(MAX_COUNTED_CHUNKS):
             if self._count_lines():
                 yield 0.0
-        excerpt = excerpt_from(self._file, goal.seq - LEAD_IN)
-        if excerpt is None:
-            return False
-        cursor = Cursor(excerpt, RecordedIndex(excerpt))
+        last = goal if jump.key == math.inf else by_seq(self._file).find(math.inf) or goal
+        excerpt = Excerpt(self._file, entrance, first, last)
+        cursor = Cursor(excerpt, RecordedIndex(excerpt, is_preview=True))
         index = cursor.index
-        while index.place.entry.seq < excerpt.first_seq + WARM_UP and not index.at_end:
+        count = max(1, goal.seq - first.seq)
+        while index.place.entry.seq < first.seq + WARM_UP * count and not index.at_end:
             index.advance(CHUNK)
             yield 0.0
         start = index.place.entry.seq
@@ -253,7 +299,7 @@ class PreviewingTimeline(RecordedTimeline):
             jump.move(cursor)
         while cursor.target is not None:
             cursor.work(CHUNK)
-            yield (index.place.entry.seq - start) / LEAD_IN
+            yield (index.place.entry.seq - start) / count
         if cursor.missed or cursor.place.entry.seq <= start:
             return False
         self._exact.cancel_seek()

@@ -251,9 +251,14 @@ class Timeline:
         return bool(self.cursor.damage)
 
     @property
+    def is_jumping(self) -> bool:
+        """Whether a jump is on its way, which may end in a preview."""
+        return False
+
+    @property
     def is_seeking(self) -> bool:
-        """Whether the cursor is on its way to a target."""
-        return self.cursor.target is not None
+        """Whether a jump or the cursor is on its way to a target."""
+        return self.is_jumping or self.cursor.target is not None
 
     @property
     def view(self) -> ClusterView:

@@ -43,7 +43,8 @@ TRACES = Path(__file__).parent / "traces"
 def lines_of(widget: Drawn) -> list[str]:
     """Return what a widget shows, line by line."""
     width, height = widget.drawable_size()
-    return ["".join(part.text for part in widget.line(y, width).parts) for y in range(height)]
+    lines = (widget.shown_line(y, width) for y in range(height))
+    return ["".join(part.text for part in line.parts) for line in lines]
 
 
 def warnings_of(widget: Drawn, height: int = 0) -> list[str]:

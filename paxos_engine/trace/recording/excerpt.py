@@ -4,13 +4,14 @@ Counting the lines of a long file takes seconds, so a place is found by bisectin
 """
 
 import math
-from collections.abc import Callable, Iterator
+import re
+from collections.abc import Callable, Generator, Iterator
 from contextlib import suppress
-from itertools import chain, islice, takewhile
+from itertools import accumulate, chain, dropwhile, islice, takewhile
 from typing import Final
 
 from paxos_engine.roles.events import Entry, Event, FaultsChanged, Proposed, Skipped
-from paxos_engine.trace.recording.files import DamagedFile, lines_near
+from paxos_engine.trace.recording.files import DamagedFile, file_chunks, file_lines, lines_near
 from paxos_engine.trace.recording.json_codec import event_marker, to_line
 from paxos_engine.trace.recording.reader import EntryReader
 from paxos_engine.trace.recording.tracefile import Place, TraceFile, readable_entries
@@ -21,6 +22,8 @@ PRECISION_BYTES: Final = 32 << 10
 
 GROWTH: Final = 4
 """Until a probe has passed the goal, each one is so many times as far into the file as the last."""
+
+_SEQ: Final = re.compile(rb'\{"seq": ?(\d{1,19})')
 
 type Key = Callable[[Entry], float]
 
@@ -36,7 +39,7 @@ class Bisector:
 
     def __init__(self, file: TraceFile, key: Key, kind: type[Event] | None = None) -> None:
         self._file = file.content
-        self._key = key
+        self.key = key
         self._marker = event_marker(kind) if kind else b""
 
     def offset_before(self, limit: float) -> int:
@@ -47,7 +50,7 @@ class Bisector:
             # Begin near the start, so that an early goal costs the same in a file of any length.
             middle = min((low + high) // 2, max(PRECISION_BYTES, GROWTH * low))
             entry = next(self.entries(middle, high), None)
-            if entry is not None and self._key(entry) < limit:
+            if entry is not None and self.key(entry) < limit:
                 low = middle
             else:
                 high = middle
@@ -58,7 +61,7 @@ class Bisector:
         entry = None
         if offset := self.offset_before(limit):
             for entry in self.entries(offset):
-                if self._key(entry) >= limit:
+                if self.key(entry) >= limit:
                     break
         return entry
 
@@ -84,30 +87,65 @@ def by_instance(file: TraceFile) -> Bisector:
     return Bisector(file, lambda entry: getattr(entry.event, "instance", 0), Proposed)
 
 
+def search_instance(file: TraceFile, instance: int) -> Generator[float, None, bool]:
+    """Return whether a line may name `instance`, without decoding any. Yield the progress."""
+    pattern = re.compile(rb'"instance"\s*:\s*%d\b' % instance)
+    before = b""
+    with suppress(DamagedFile, OSError):  # no reader gets past that
+        for chunk in file_chunks(file.content):
+            if pattern.search(before[-100:] + chunk.data):
+                return True
+            before = chunk.data
+            yield chunk.position / file.content.size
+    return False
+
+
+class Entrance:
+    """The place of event `seq` in a recording that can be bisected."""
+
+    def __init__(self, file: TraceFile, seq: int) -> None:
+        self._file = file.content
+        self._seq = seq
+        self._offset = by_seq(file).offset_before(seq)
+
+    def lines(self) -> Iterator[bytes]:
+        """Return the lines from here on. They raise what those of `file_lines` do."""
+        lines = lines_near(self._file, self._offset) if self._offset else file_lines(self._file)
+        return dropwhile(self._is_earlier, lines)
+
+    def count_fitting(self, max_lines: int, max_bytes: int) -> int:
+        """Return how many of the next `max_lines` lines fit into `max_bytes`."""
+        sizes = enumerate(accumulate(map(len, islice(self.lines(), max_lines))))
+        return next((count for count, size in sizes if size > max_bytes), max_lines)
+
+    def _is_earlier(self, line: bytes) -> bool:
+        found = _SEQ.match(line)
+        return found is not None and int(found[1]) < self._seq
+
+
 class Excerpt:
-    """A recording as if it had begun at a byte offset, with `NOT_READ` for all before.
+    """A recording as if it had begun at an entrance, with `NOT_READ` for all before.
 
     Lines are numbered as if no event were missing from the file. The fault plan is stated if
     `TraceFile.look` has come that far.
 
     Args:
         file: the recording.
-        offset: where to begin, from a `Bisector`.
+        entrance: where to begin.
         first: the entry there.
         last: the last entry of the file.
     """
 
     counted_share = 1.0
 
-    def __init__(self, file: TraceFile, offset: int, first: Entry, last: Entry) -> None:
+    def __init__(self, file: TraceFile, entrance: Entrance, first: Entry, last: Entry) -> None:
         self.header = file.header
         self.start = file.start
         self.lines = last.seq + 1
         self.is_growing = file.is_growing
-        self.first_seq = first.seq
-        self._file = file.content
-        self._offset = offset
-        events: list[Event] = [Skipped(first.seq, NOT_READ)]
+        self._entrance = entrance
+        servers = (*file.header.leaders, *file.header.acceptors)
+        events: list[Event] = [Skipped(first.seq, NOT_READ, servers)]
         if (plan := file.faults_before(first.seq)) is not None:
             events.append(FaultsChanged(plan, NOT_READ))
         self._hidden_lines = first.seq - len(events)
@@ -121,14 +159,5 @@ class Excerpt:
     def read(self, place: Place) -> EntryReader:
         """Return the entries that follow `place`."""
         line = max(place.line, self._hidden_lines)
-        lines = chain(self._opening, lines_near(self._file, self._offset))
+        lines = chain(self._opening, self._entrance.lines())
         return EntryReader(islice(lines, line - self._hidden_lines, None), line, place.entry)
-
-
-def excerpt_from(file: TraceFile, seq: int) -> Excerpt | None:
-    """Return `file` from shortly before event `seq` on; None if it cannot be entered there."""
-    bisector = by_seq(file)
-    offset = bisector.offset_before(seq)
-    first = next(bisector.entries(offset), None) if offset else None
-    last = bisector.find(math.inf)
-    return Excerpt(file, offset, first, last) if first and last else None

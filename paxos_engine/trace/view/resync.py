@@ -17,7 +17,7 @@ UNSEEN: Final = "not seen"
 """The phase of a leader that has not shown its role since events went missing."""
 
 NOT_READ: Final = "not read yet"
-"""The reason of the `Skipped` with which a preview begins, and the mark for all that it lacks."""
+"""The mark for all that a preview lacks."""
 
 _SIGNS_OF_LIFE: Final = (
     ev.Delivered, ev.HeartbeatHeard, ev.Promised, ev.AcceptedValue,
@@ -81,13 +81,18 @@ def _shows_admission(node: NodeView, event: ev.Event) -> bool:
     return isinstance(event, ev.Promised | ev.AcceptedValue | ev.Prepared)
 
 
+def implied_status(event: ev.Event) -> str:
+    """Return the status that a node must have had for an event; "" if it shows none."""
+    if isinstance(event, ev.Lost) and event.reason in ("failed", "crashed", "broken"):
+        return event.reason
+    return "up" if isinstance(event, _SIGNS_OF_LIFE) else ""
+
+
 def _infer_status(node: NodeView, event: ev.Event) -> None:
     if isinstance(event, DOWN_OR_UP):
         node.status_seen = True
-    elif isinstance(event, _SIGNS_OF_LIFE):
-        _set_status(node, "up")
-    elif isinstance(event, ev.Lost) and event.reason in ("failed", "crashed", "broken"):
-        _set_status(node, event.reason)
+    elif status := implied_status(event):
+        _set_status(node, status)
 
 
 def _set_status(node: NodeView, status: str) -> None:

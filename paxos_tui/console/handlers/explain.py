@@ -1,6 +1,6 @@
 """Actions that explain the item at the cursor, the selected node or a pending command."""
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import (
@@ -183,8 +183,8 @@ class ExplainHandler(Handler):
 
     def _node(self, name: str, headings: str = "") -> Steps[None]:
         evidence, _ = yield from self.timeline.evidence()
-        follow = self.node if name == self.main.selected_node else None
-        self._show(explain_node(evidence, name), headings=headings, explain_selected=follow)
+        is_selected = name == self.main.selected_node
+        self._show(explain_node(evidence, name), headings=headings, follows_node=is_selected)
 
     def _command(self, client: str, sequence: int) -> Steps[None]:
         evidence, _ = yield from self.timeline.evidence()
@@ -253,7 +253,7 @@ class ExplainHandler(Handler):
         explanation: Explanation,
         *more: Paragraph,
         headings: str = "",
-        explain_selected: Callable[[], None] | None = None,
+        follows_node: bool = False,
     ) -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
         wait = follow_wait(explanation, self.timeline.view) if self.timeline.is_live else None
@@ -265,7 +265,7 @@ class ExplainHandler(Handler):
             return keys
 
         pane = headings or self.main.active
-        self.main.explain(explanation, more, advice, pane, wait, explain_selected)
+        self.main.explain(explanation, more, advice, pane, wait, follows_node=follows_node)
 
     def _advice(self, remedy: Sequence[str]) -> str:
         """Return the sentence with the keys that `remedy` still needs; empty if there are none."""

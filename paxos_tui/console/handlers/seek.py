@@ -75,11 +75,11 @@ class SeekHandler(Handler):
 
     def rows(self, rows: int) -> None:
         """Move forward by `rows` lines of the message log, or back if negative."""
-        if not (reach := self.timeline.log.reach(rows)):
-            self.await_past(partial(self.rows, rows))
+        reach = self.timeline.log.reach(rows)
+        if not (reach or self.await_past(partial(self.rows, rows))):
             return
         with self._moving_cursor():
-            if not self.timeline.log.move(reach):
+            if not self.timeline.log.move(reach or rows):
                 self._warn_at_edge(rows)
 
     def row(self, seq: int) -> None:
@@ -119,9 +119,8 @@ class SeekHandler(Handler):
 
     def step(self, step: int) -> None:
         """Go one event forward or back."""
-        timeline = self.timeline
-        if timeline.view.is_preview and timeline.seq + step <= timeline.log.startup_seq:
-            self.await_past(partial(self.step, step))
+        is_before_start = self.timeline.seq + step <= self.timeline.log.startup_seq
+        if is_before_start and not self.await_past(partial(self.step, step)):
             return
         with self._moving_cursor():
             if not self.timeline.log.step(step):
@@ -279,8 +278,7 @@ class SeekHandler(Handler):
     def show_violation(self) -> None:
         """Open the violation screen."""
         self._violation_pending = False
-        if self.timeline.view.is_preview:
-            self.await_past(self.show_violation)
+        if not self.await_past(self.show_violation):
             return
         from paxos_tui.console.screens.help import ViolationScreen  # noqa: PLC0415 - slow to import
 
@@ -301,17 +299,25 @@ class SeekHandler(Handler):
             self._show_waiting()
         return not self.timeline.is_seeking
 
-    def await_past(self, retry: Callable[[], None]) -> None:
-        """Call `retry` when the exact view replaces the preview, unless other input comes first."""
+    def await_past(self, retry: Callable[[], None]) -> bool:
+        """Return whether the view is exact, and no jump is about to replace it with a preview.
+
+        Otherwise `retry` is called when that is so, unless other input comes first.
+        """
+        if self.timeline.is_jumping and not self.await_seek(retry):
+            return False
+        if not self.timeline.view.is_preview:
+            return True
         if self.timeline.player.playing:
             self.timeline.player.toggle()  # the key is meant for this moment
         self._waiting_key = retry
         self._key_needs_past = True
         self._show_waiting()
+        return False
 
     def _show_waiting(self) -> None:
         way = f"The cursor is still on its way ({self.timeline.seek_percent} %)."
-        if self.timeline.view.is_preview and not self.timeline.is_seeking:
+        if self._key_needs_past and not self.timeline.is_seeking:
             way = f"This needs the earlier events ({self.timeline.verdict.unchecked})."
         self.dialogs.show_status(f"{way} Wait, or any key cancels.")
 

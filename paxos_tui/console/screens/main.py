@@ -21,6 +21,7 @@ from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.textual_private.resizing import UsesLatestSize
 from paxos_tui.console.view_spec import Mode, ViewSpec, view_spec
 from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.widgets.drawn import Drawn, InPreview
 from paxos_tui.console.widgets.footer import KeyLine
 from paxos_tui.console.widgets.heads import NodeChosen
 from paxos_tui.console.widgets.ladder import LadderPane
@@ -92,10 +93,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._seen: object = None
         self._advice: Callable[[], str] = str
         self._wait: FollowedWait | None = None
-        self._explain_selected: Callable[[], None] | None = None
+        self._follows_node = False
         self.has_changed_fault = False  # the user has, since the explanation was opened
         # Keep references: querying for a widget every frame costs more than painting it.
         self._top = TopLine()
+        self._top.IN_PREVIEW = InPreview.RIGHT
         self.ladder = LadderPane(id="ladder")
         self.ladder.glyphs = glyphs
         self.lab = LabPanes()
@@ -174,6 +176,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
             timeline.log.filter_text = self.side.messages.filter
         self._timeline = timeline
         self._notes = notes
+        if timeline.view.is_preview != self._top.shows_preview:
+            for pane in self.walk_children(Drawn):
+                pane.switch_preview()
         lab = as_lab(timeline)
         lesson = as_lesson(timeline)
         spec = view_spec(timeline)
@@ -312,8 +317,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._has_used_selection = True
         self.side.node_table.focus_on(node)
         self.redraw()
-        if self.is_explaining and self._explain_selected is not None:
-            self._explain_selected()
+        if self.is_explaining and self._follows_node:
+            self.post_message(Do("why.node"))
 
     def follow(self) -> None:
         """Have every list follow its newest row again."""
@@ -446,7 +451,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         advice: Callable[[], str] = str,
         headings: str = "",
         wait: FollowedWait | None = None,
-        explain_selected: Callable[[], None] | None = None,
+        *,
+        follows_node: bool = False,
     ) -> None:
         """Open the explanation pane next to the ladder.
 
@@ -456,7 +462,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             advice: returns the keys to press, in a sentence.
             headings: the key in `HEADINGS` of the pane whose columns to explain.
             wait: renews the sentences, if they are about a waiting command.
-            explain_selected: replaces the explanation when another node is selected.
+            follows_node: whether to explain the next node that is selected instead.
         """
         picture = self.picture
         drawn = picture.heads.text if headings == "heads" else picture.drawn_at_cursor(self.table())
@@ -470,7 +476,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._set_explaining(is_open=True)
         self._advice = advice
         self._wait = wait
-        self._explain_selected = explain_selected
+        self._follows_node = follows_node
         self.has_changed_fault = False
         self.why.show_explanation(explanation, more, glyphs, advice())
         self._correct_explanation()

@@ -39,12 +39,6 @@ class ActivityStrip(DrawnLines):
             self._picture_key = None
             self._lines = []
             return
-        if timeline.view.is_preview:  # its scale depends on the whole run
-            self._picture = None
-            self._picture_key = None
-            self._lines = [[Part(TITLE, "strong")], [Part(NOT_READ, "dim")]]
-            self.refresh_changed()
-            return
         window = self._window_for(timeline, cells)
         is_present = timeline.follows or not window.intervals
         cursor = None if is_present else window.index_at(timeline.view.now)
@@ -60,6 +54,11 @@ class ActivityStrip(DrawnLines):
             self._picture = ActivityStripPicture(window, width, cursor, self._glyphs, reading)
             self._lines = self._picture.lines(height, CHART.key_label)
             self.refresh_changed()
+
+    def unread_line(self, y: int, width: int) -> list[Part]:
+        """Return the title and a note."""
+        lines = {0: [Part(TITLE, "strong")], 1: [Part(NOT_READ, "dim")]}
+        return lines.get(y, []) if self._lines else []
 
     def on_resize(self) -> None:
         """Draw for the new size, which depends on the width of the heads."""
@@ -83,7 +82,7 @@ class ActivityStrip(DrawnLines):
 
     def on_click(self, event: events.Click) -> None:
         """Move the cursor to the time that was clicked; a click on the labels enlarges."""
-        if self._picture is None:
+        if self._picture is None or self.shows_preview:
             return
         axis = self._picture.axis
         marked = (mark.interval for mark in axis.placed_marks if mark.x == event.x)

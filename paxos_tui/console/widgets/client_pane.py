@@ -12,8 +12,6 @@ SLOWEST = 0.5
 class ClientPane(LineTable):
     """A table with one row per client statistic."""
 
-    SUMS_UP_PAST = True
-
     def fingerprint(self, view: ClusterView) -> object:
         """Return the command counters, for change detection."""
         counts = (view.answered, view.unknown, view.retried, view.duplicates_suppressed)

@@ -11,8 +11,6 @@ NARROW = 52
 class DiskPane(LineTable):
     """One row for each node that keeps records."""
 
-    SUMS_UP_PAST = True
-
     def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with every record and every tenth of a second."""
         return (int(view.now * 10), [(n.written, n.synced) for n in view.nodes.values()])

@@ -1,6 +1,7 @@
 """A widget base class that repaints only the lines that have changed."""
 
 from collections.abc import Sequence
+from enum import Enum, auto
 from typing import Any, Final, NamedTuple
 
 from rich.cells import cell_len
@@ -11,11 +12,12 @@ from textual.filter import LineFilter
 from textual.geometry import Region, Size
 from textual.strip import Strip
 
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.console.textual_private.compositor import repaint_soon
 from paxos_tui.console.textual_private.widgets import CachingWidget
 from paxos_tui.console.widgets.paint import Painter, PaintingApp
 from paxos_tui.console.widgets.sizing import virtual_size_without_layout
-from paxos_tui.picture.parts import Part
+from paxos_tui.picture.parts import Part, clipped, width_of
 
 MAX_CACHED_STRIPS: Final = 512
 """Size of the cache of rendered lines, which saves rendering a row again when it scrolls."""
@@ -27,6 +29,14 @@ class DrawnLine(NamedTuple):
     parts: tuple[Part, ...] = ()
     under_cursor: bool = False
     cursor_parts: range = range(0)  # the indexes of those under a cursor that is narrower
+
+
+class InPreview(Enum):
+    """What a line is worth if the view is a far jump's preview, which lacks the earlier events."""
+
+    UNREAD = auto()  # it is left out, and the pane says so
+    DOUBTFUL = auto()  # it gets a question mark
+    RIGHT = auto()  # the exact view will show the same, except what the line marks itself
 
 
 class _Look(NamedTuple):
@@ -108,7 +118,10 @@ class Drawn(Painter, CachingWidget):
     border and padding, whose lines go to the compositor as they are.
     """
 
+    IN_PREVIEW = InPreview.UNREAD
+
     virtual_size = virtual_size_without_layout()
+    shows_preview = False
 
     def __init__(self, *args: Any, **options: Any) -> None:
         self._drawn: dict[int, DrawnLine] = {}  # on the screen, or there after the next paint
@@ -121,6 +134,32 @@ class Drawn(Painter, CachingWidget):
         """Return the content of line `y`, for a width of `width` cells."""
         raise NotImplementedError
 
+    def in_preview(self, y: int) -> InPreview:
+        """Return what line `y` is worth in a preview."""
+        return self.IN_PREVIEW
+
+    def unread_line(self, y: int, width: int) -> list[Part]:
+        """Return what stands in place of line `y`, if a preview leaves that out."""
+        is_first = y == 0 or self.in_preview(y - 1) is not InPreview.UNREAD
+        return [Part(NOT_READ, "dim")] if is_first else []
+
+    def shown_line(self, y: int, width: int) -> DrawnLine:
+        """Return line `y` as it is painted. In a preview, that depends on what it is worth."""
+        worth = self.in_preview(y) if self.shows_preview else InPreview.RIGHT
+        if worth is InPreview.UNREAD:
+            return DrawnLine(tuple(self.unread_line(y, width)))
+        line = self.line(y, width)
+        if worth is InPreview.RIGHT or not line.parts:
+            return line
+        parts = clipped(line.parts, width - 1)
+        mark = Part(" ?" if width_of(parts) < width - 1 else "?", "dim")
+        return line._replace(parts=(*parts, mark))
+
+    def switch_preview(self) -> None:
+        """Change from an exact view to a preview, or back."""
+        self.shows_preview = not self.shows_preview
+        self.refresh()
+
     def drawable_size(self) -> Size:
         """Return the size of the drawable area."""
         return self.size
@@ -129,7 +168,7 @@ class Drawn(Painter, CachingWidget):
         """Refresh the lines whose content differs from the last paint."""
         width, height = self.drawable_size()
         self._set_drawn_width(width)
-        lines = ((y, self.line(y, width)) for y in range(height))
+        lines = ((y, self.shown_line(y, width)) for y in range(height))
         if changed := {y: line for y, line in lines if line != self._drawn.get(y)}:
             repaint_soon(self, *(Region(0, y, width, 1) for y in changed))
             self._drawn.update(changed)
@@ -150,7 +189,7 @@ class Drawn(Painter, CachingWidget):
         if renderer is None or self._is_look_stale:
             renderer = self._update_renderer()
         if y not in self._drawn:
-            self._drawn[y] = self.line(y, self._drawn_width)
+            self._drawn[y] = self.shown_line(y, self._drawn_width)
         return renderer.strip(self._drawn[y])
 
     def notify_style_update(self) -> None:

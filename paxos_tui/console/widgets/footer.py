@@ -7,6 +7,7 @@ from textual import events
 
 from paxos_tui.console.actions import Action
 from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.widgets.drawn import InPreview
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.picture.parts import Part
 
@@ -81,6 +82,8 @@ def footer_parts(entries: Sequence[FooterEntry]) -> list[Part]:
 
 class KeyLine(Line):
     """Shows as many complete entries as fit; help and the palette list all keys."""
+
+    IN_PREVIEW = InPreview.RIGHT
 
     def __init__(self) -> None:
         super().__init__(id="footer")

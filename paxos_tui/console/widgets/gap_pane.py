@@ -35,7 +35,6 @@ class GapPane(LineTable):
     """A table of the most recent gaps, with one row for each catch-up."""
 
     CHRONOLOGICAL = True
-    SUMS_UP_PAST = True
 
     _gaps: Sequence[GapRange] = ()
     _instances_width = len("instance")

@@ -1,11 +1,14 @@
 """The gap-filling pane between the instance table and the message log."""
 
 from paxos_engine import ClusterView
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
-from paxos_tui.picture.gaps import gap_lines
+from paxos_tui.picture.gaps import TITLE, gap_lines
+from paxos_tui.picture.headings import pane_heading
+from paxos_tui.picture.parts import Part
 from paxos_tui.timeline.timeline import Timeline
 
 MAKE_GAP = "network.make_gap"
@@ -36,6 +39,10 @@ class GapSummary(DrawnLines):
         """Update the pane for the cursor position."""
         self._source = timeline.view, make_gap_key(timeline)
         self._update_lines()
+
+    def unread_line(self, y: int, width: int) -> list[Part]:
+        """Return only the heading, with a note."""
+        return [] if y else pane_heading(TITLE, width, inline=[Part(f"  {NOT_READ}", "dim")])
 
     def on_resize(self) -> None:
         """Fill the new height at once."""

@@ -5,7 +5,7 @@ from textual.message import Message
 
 from paxos_engine import ClusterView
 from paxos_tui.console.view_spec import ViewSpec
-from paxos_tui.console.widgets.drawn import DrawnLines
+from paxos_tui.console.widgets.drawn import DrawnLines, InPreview
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.heads import HEARTBEAT_LINE, heads, heartbeat_line
 from paxos_tui.picture.parts import Glyphs
@@ -21,6 +21,8 @@ class NodeChosen(Message):
 
 class Heads(DrawnLines):
     """Shows each node's name, status and heartbeats above its column."""
+
+    IN_PREVIEW = InPreview.RIGHT
 
     _columns: Columns | None = None
 

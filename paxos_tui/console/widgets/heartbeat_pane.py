@@ -1,7 +1,7 @@
 """The heartbeat pane: the sender, age and recent history of each node's heartbeats."""
 
 from paxos_engine import ClusterView, NodeView
-from paxos_engine.trace.view.resync import NOT_READ
+from paxos_tui.console.widgets.drawn import InPreview
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.heads import STATUS_LABELS
 from paxos_tui.picture.heartbeats import (
@@ -21,9 +21,9 @@ class HeartbeatPane(LineTable):
         states = [(node.standing, node.leads, node.is_joining) for node in view.nodes.values()]
         return (heartbeat_step(view), states)
 
-    def is_unread(self, view: ClusterView) -> bool:
-        """Return whether `view` is a preview with too few heartbeats."""
-        return view.is_preview and heartbeat_clock(view) is None
+    def row_in_preview(self, view: ClusterView, number: int) -> InPreview:
+        """Vouch for the rows, once there are enough heartbeats to measure their interval."""
+        return InPreview.RIGHT if heartbeat_clock(view) else InPreview.UNREAD
 
     def row_count(self) -> int:
         """Return how many nodes there are."""
@@ -40,8 +40,8 @@ class HeartbeatPane(LineTable):
         failed = node.status != "up"
         name = f"{GLYPHS.leads if node.leads else ' '} {node.name}"
         since = "never" if node.heartbeat_at is None else f"{self._age(node):.1f} s"
-        if self.view.is_preview and (node.heartbeat_at is None or not node.status_seen):
-            return [column(name, 5, "strong"), Part(NOT_READ, "dim")]
+        if self.view.skipped and (node.heartbeat_at is None or not node.status_seen):
+            return [column(name, 5, "strong"), Part("not seen", "dim")]
         clock = heartbeat_clock(self.view)
         heard = heard_leaders(node, clock) if clock else []
         sender = " ".join(leader for leader in heard if leader != node.name)

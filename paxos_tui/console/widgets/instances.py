@@ -10,9 +10,12 @@ from rich.cells import cell_len
 from textual import events
 
 from paxos_engine import CellState, ClusterView, Value, words
+from paxos_engine.trace.pending import NOT_SEEN as VALUE_NOT_SEEN
 from paxos_engine.trace.view.coverage import NO_OP
 from paxos_engine.trace.view.holdings import Run, own_cell, runs_of
+from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.widgets.drawn import InPreview
 from paxos_tui.console.widgets.instance_rows import InstanceRow, InstanceRows
 from paxos_tui.console.widgets.line_table import STOPPED, LineTable, column
 from paxos_tui.folding.notable_commands import NotableCommands
@@ -28,6 +31,7 @@ from paxos_tui.picture.instances import (
     row_glyphs,
 )
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part, width_of
+from paxos_tui.picture.status import GRACE_SECONDS
 from paxos_tui.picture.stretch_layout import divide, subdivide
 from paxos_tui.picture.stretch_remarks import outage_remark
 from paxos_tui.picture.stretches import stretch_row
@@ -329,7 +333,22 @@ class Instances(InstanceTable):
             used |= {self.glyphs.knows, self.glyphs.accepted}
         return used | self._glyphs_in(numbers)
 
+    def row_in_preview(self, view: ClusterView, number: int) -> InPreview:
+        """Vouch for an instance whose command was seen from its submission to a prompt answer.
+
+        Any other may lack a remark, such as that it was proposed again, or has waited for a quorum.
+        """
+        instance = self.instance_of_row(number)
+        if view.chosen_value(instance) is None:
+            return InPreview.RIGHT  # its label has the mark
+        answers = (it for it in view.answers if it.instance == instance)
+        is_prompt = any(it.value != VALUE_NOT_SEEN and it.seconds < GRACE_SECONDS for it in answers)
+        has_story = view.matrix.coverage.origins.span_of(instance) or outage_remark(view, instance)
+        return InPreview.RIGHT if is_prompt and not has_story else InPreview.DOUBTFUL
+
     def _hints(self) -> list[str]:
+        if self.shows_preview:
+            return [f"? and other rows: {NOT_READ}"]
         if not self._stretches:
             return []
         if not self._is_active:
@@ -396,6 +415,8 @@ class Instances(InstanceTable):
 
 class NodeTable(InstanceTable):
     """A table of what one node knows of each instance, with the node's counters."""
+
+    IN_PREVIEW = InPreview.RIGHT
 
     node = "L1"
     _runs: Sequence[Run] = ()

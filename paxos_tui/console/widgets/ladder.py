@@ -13,7 +13,7 @@ from paxos_engine.ladder.rows import FaultState, Row
 from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine, InPreview
 from paxos_tui.console.widgets.ladder_lines import LadderLine, RowRenderer
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.lines import SEQ, row_at
@@ -103,7 +103,9 @@ class LadderPane(Drawn, can_focus=True):
         covered = coverage(timeline) if log.filter_text else ""
         notes = [_note(f"Searched {covered}.")] if covered else []
         lines = self._body(timeline, columns, trouble, max(1, self._height - len(notes)))
-        if not lines and log.filter_text:
+        if not lines and self.shows_preview and not log.cleared_seq:
+            notes = [_note("The rows are still being read.")]
+        elif not lines and log.filter_text:
             so_far = " so far" if self.spec.has_narration else " there" if covered else ""
             text = f"No row has {visible(log.filter_text, 40)}{so_far}. Press escape to show all."
             notes.append(_note(text))
@@ -130,7 +132,6 @@ class LadderPane(Drawn, can_focus=True):
         painter.revealed_seq = timeline.revealed_seq
         painter.opened = log.opened
         painter.trouble = trouble
-        painter.is_preview = timeline.view.is_preview
         painter.flights = timeline.flights
         self.leaves_out_rows = False
         if log.is_folded and not log.filter_text:
@@ -237,6 +238,16 @@ class LadderPane(Drawn, can_focus=True):
         if y >= len(self._shown):
             return DrawnLine()
         return DrawnLine(self._shown[y].parts, self._shown[y].under_cursor)
+
+    def in_preview(self, y: int) -> InPreview:
+        """Vouch for no row: earlier events may yet regroup the rows, and add remarks."""
+        is_row = y < len(self._shown) and self._shown[y].row
+        return InPreview.DOUBTFUL if is_row else InPreview.RIGHT
+
+    def switch_preview(self) -> None:
+        """Also give up the page, which would otherwise stay during a seek."""
+        self._painted = None
+        super().switch_preview()
 
     def line_at_cursor(self) -> DrawnLine:
         """Return the line under the cursor, or the last line when following a live run."""
@@ -361,7 +372,7 @@ def _heading(
         right = f"only rows with: {visible(log.filter_text, 30)}  escape shows all"
     elif log.cleared_seq:
         right = "cleared  escape shows all"
-    elif timeline.view.is_preview:
+    elif pane.shows_preview:
         right = f"? may change: earlier rows are {NOT_READ}"
     elif pane.leaves_out_rows:
         right = "some rows give way to those in flight"

@@ -1,8 +1,7 @@
 """Renders the rows and folds of the ladder pane as screen lines."""
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import NOW, Row
@@ -13,8 +12,6 @@ from paxos_tui.picture.parts import CHANGED, Glyphs, Part
 from paxos_tui.picture.rows import Flights, draw, draw_message, quieter
 from paxos_tui.picture.trouble import NO_TROUBLE
 from paxos_tui.text import counted
-
-PREVIEW_MARK: Final = Part(" ?", "dim")
 
 
 class LadderLine(NamedTuple):
@@ -32,7 +29,6 @@ class RowRenderer:
     revealed_seq = NOW  # later rows are drawn as of this `seq`
     opened: Sequence[Fold] = ()  # their rows get a bar in the margin
     trouble = NO_TROUBLE  # at the cursor
-    is_preview = False  # earlier events may yet regroup its rows, and add remarks
     flights: Flights | None = None  # in slow motion
 
     def __init__(
@@ -76,16 +72,12 @@ class RowRenderer:
 
     def _draw(self, row: RowOrFold, at: int) -> list[Part]:
         columns = self.columns
-        if self.is_preview:
-            columns = replace(columns, width=columns.width - len(PREVIEW_MARK.text))
         if isinstance(row, Fold):
             first, *parts = draw_fold(row, columns, self._glyphs, self.trouble)
         else:
             first, *parts = draw(
                 row, columns, self._acceptors, at, self._glyphs, self.trouble, self.flights
             )
-        if self.is_preview:
-            parts.append(PREVIEW_MARK)
         if any(fold.covers(row.seq) for fold in self.opened):
             first = Part(self._glyphs.alive + first.text[1:], first.paint)
         return [first, *parts]

@@ -12,9 +12,8 @@ from textual.reactive import reactive
 from textual.scroll_view import ScrollView
 
 from paxos_engine import ClusterView
-from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.console.textual_private.widgets import set_virtual_size
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine, InPreview
 from paxos_tui.picture.parts import Part, clipped
 from paxos_tui.text import fit
 
@@ -43,9 +42,6 @@ class LineTable(ScrollView, Drawn, can_focus=True):
     """Whether row 0 is the newest. If so, it is shown at the bottom and the table follows it."""
 
     HEADING_MARGIN: ClassVar[int] = MARGIN
-
-    SUMS_UP_PAST: ClassVar = False
-    """Whether its rows need all earlier events, so that a preview has none."""
 
     cursor: reactive[int] = reactive(0, repaint=False)
     follow: reactive[bool] = reactive(True, repaint=False)
@@ -77,9 +73,9 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         """Return a value that changes whenever the table's content changes."""
         raise NotImplementedError
 
-    def is_unread(self, view: ClusterView) -> bool:
-        """Return whether `view` is a preview that has read too little for any row."""
-        return view.is_preview and (self.SUMS_UP_PAST or not self.row_count())
+    def row_in_preview(self, view: ClusterView, number: int) -> InPreview:
+        """Return what row `number` is worth in a preview."""
+        return self.IN_PREVIEW
 
     # --- painting ------------------------------------------------------------------------
 
@@ -136,8 +132,6 @@ class LineTable(ScrollView, Drawn, can_focus=True):
                 for part in self.heading(width - self.HEADING_MARGIN)
             ]
             return DrawnLine(tuple(clipped(named, width)))
-        if self.is_unread(self.view):
-            return DrawnLine((Part(NOT_READ, "dim"),) if y == 1 else ())
         position = y - 1 + self.scroll_offset.y
         if position >= self._count:
             return DrawnLine()
@@ -146,6 +140,15 @@ class LineTable(ScrollView, Drawn, can_focus=True):
             tuple(clipped(self.row(number, width - MARGIN), width - MARGIN)),
             number == self.cursor and (self.has_focus or self._is_active),
         )
+
+    def in_preview(self, y: int) -> InPreview:
+        """Vouch for the heading, but not for being empty."""
+        if y == 0 or self.view is None:
+            return InPreview.RIGHT
+        if not self._count:
+            return InPreview.UNREAD
+        position = min(y - 1 + self.scroll_offset.y, self._count - 1)
+        return self.row_in_preview(self.view, self._row_at(position))
 
     def rows_on_screen(self) -> list[int]:
         """Return the numbers of the rows that are scrolled into view."""

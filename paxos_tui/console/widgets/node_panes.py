@@ -9,7 +9,7 @@ from textual.binding import BindingType
 from paxos_engine import ClusterView
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine, InPreview
 from paxos_tui.console.widgets.heads import NodeChosen
 from paxos_tui.console.widgets.line_table import CURSOR_BINDINGS
 from paxos_tui.picture.headings import heading_room, pane_heading
@@ -40,6 +40,7 @@ class NodePanes(Drawn, can_focus=True):
     """Shows what each node knows. The cursor is on a line of the selected node's pane."""
 
     BINDINGS: ClassVar[list[BindingType]] = list(CURSOR_BINDINGS)
+    IN_PREVIEW = InPreview.RIGHT
 
     def __init__(self, glyphs: Glyphs) -> None:
         super().__init__(id="nodes")

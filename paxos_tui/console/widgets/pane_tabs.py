@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from textual import events
 from textual.message import Message
 
+from paxos_tui.console.widgets.drawn import InPreview
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.picture.parts import Part
 
@@ -16,6 +17,8 @@ class PaneTabs(Line):
         names: the title of each pane.
         short: shorter titles for some of them, for narrow terminals.
     """
+
+    IN_PREVIEW = InPreview.RIGHT
 
     class Picked(Message):
         """A tab was clicked."""

@@ -5,6 +5,7 @@ from typing import Final
 from rich.cells import cell_len
 
 from paxos_engine.trace.event_text import short_forms
+from paxos_tui.console.widgets.drawn import InPreview
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.picture.parts import Part, width_of
 from paxos_tui.text import visible
@@ -23,6 +24,8 @@ WIDE: Final = 100
 
 class Progress(Line):
     """Shows the playback state, the cursor position and the last event."""
+
+    IN_PREVIEW = InPreview.RIGHT
 
     def show(self, timeline: Timeline) -> None:
         """Update the line for the cursor position."""

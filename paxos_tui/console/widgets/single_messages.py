@@ -1,7 +1,7 @@
 """The pane of single messages: the sender, receiver and fate of each message."""
 
 from paxos_engine import ClusterView, LogLine
-from paxos_tui.console.widgets.drawn import DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLine, InPreview
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import counted, fit, visible
@@ -26,6 +26,7 @@ class SingleMessagesPane(LineTable):
     """The last messages; `filter` keeps those that contain all its words."""
 
     CHRONOLOGICAL = True
+    IN_PREVIEW = InPreview.RIGHT
     filter = ""
     _rows: list[LogLine]
     _rows_filter = ""  # the filter that `_rows` have passed

@@ -6,6 +6,7 @@ from rich.cells import cell_len
 
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.trace.view.resync import NOT_READ
+from paxos_tui.console.widgets.drawn import InPreview
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import fit, fit_middle, visible
@@ -31,14 +32,12 @@ class StatePane(LineTable):
         """Return the names of the columns."""
         return [column("leader or key", self._key_width(width)), Part("progress or value")]
 
+    def row_in_preview(self, view: ClusterView, number: int) -> InPreview:
+        """Vouch for the rows, unless a leader that was not seen to apply anything may be ahead."""
+        return InPreview.RIGHT if all(it.applied for it in view.leaders) else InPreview.DOUBTFUL
+
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one leader or one key."""
-        view = self.view
-        if view and view.is_preview and not all(node.applied for node in view.leaders):
-            return [Part("? ", "dim"), *self._row(number, width - 2)]  # that one may be ahead
-        return self._row(number, width)
-
-    def _row(self, number: int, width: int) -> list[Part]:
         assert self.view is not None
         leaders = self.view.leaders
         if number < len(leaders):

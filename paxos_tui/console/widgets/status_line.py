@@ -12,7 +12,7 @@ from paxos_engine.trace.pending import PendingCommand
 from paxos_engine.why.waits import oldest_blocked
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.view_spec import ViewSpec
-from paxos_tui.console.widgets.drawn import DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLine, InPreview
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.parts import Part, clipped, width_of
@@ -38,6 +38,8 @@ NO_QUORUM_REACHED: Final = Part("This console reaches no quorum.", "fault")
 
 class StatusLine(Line):
     """Shows notes on background activity, followed by the cluster's status."""
+
+    IN_PREVIEW = InPreview.RIGHT  # `status_sentences` leaves out what it cannot vouch for
 
     _wrapped: Sequence[Sequence[Part]] = ()  # the lines of a message that does not fit in one
     _hint_wraps_at: int | None = None  # the width at which this outage has needed a second line

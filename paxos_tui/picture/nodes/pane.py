@@ -8,7 +8,7 @@ from typing import Final
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.gap_ranges import GapRange
-from paxos_engine.trace.view.holdings import Holding, runs_of
+from paxos_engine.trace.view.holdings import Holding, own_value, runs_of
 from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.picture.heads import status_labels
 from paxos_tui.picture.heartbeats import (
@@ -71,6 +71,7 @@ class PanePainter:
         self._runs = {node.name: runs_of(view, node) for node in (*view.leaders, *view.acceptors)}
         self._contested = set(self._find_contested())
         self._gaps = view.gap_ranges
+        self._doubt = [Part(" ?", "dim")] if view.is_preview else []
 
     def pane(self, node: NodeView, width: int, height: int, *, is_selected: bool) -> list[PaneLine]:
         """Return exactly `height` lines of at most `width` cells."""
@@ -80,7 +81,8 @@ class PanePainter:
         top = hears[: rows["hears"]]
         if rows["instances"]:
             runs = fit_runs(self._runs[node.name], rows["instances"], self._contested)
-            top += instance_lines(self._view, node, runs, width, self._glyphs)
+            lines = instance_lines(self._view, node, runs, width, self._glyphs)
+            top += [self._with_doubt(node, line, width) for line in lines] if self._doubt else lines
         messages = self._message_lines(node, rows["messages"], width)
         body = [
             *padded(top, rows["hears"] + rows["instances"]),
@@ -91,12 +93,19 @@ class PanePainter:
             body = [line._replace(parts=_dimmed(line.parts)) for line in body]
         return [PaneLine(self._title(node, width, is_selected)), *body]
 
+    def _with_doubt(self, node: NodeView, line: PaneLine, width: int) -> PaneLine:
+        """Mark the line of an instance whose value is not read, or it would seem to be dropped."""
+        run = line.run
+        is_single = run and run.size == 1 and run.holding is Holding.CHOSEN
+        if run and is_single and own_value(self._view, node, run) is None:
+            return line._replace(parts=clipped([*line.parts, *self._doubt], width))
+        return line
+
     def _message_lines(self, node: NodeView, rows: int, width: int) -> list[PaneLine]:
         """Return a node's last messages. A preview may lack some peers, or an "again"."""
-        mark = [Part(" ?", "dim")] if self._view.is_preview else []
-        width -= width_of(mark)
+        width -= width_of(self._doubt)
         lines = message_lines(self._view, node, rows, width, has_times=self._has_times)
-        return [line._replace(parts=[*mark, *line.parts]) for line in lines] if mark else lines
+        return [line._replace(parts=[*self._doubt, *line.parts]) for line in lines]
 
     def _find_contested(self) -> Iterator[int]:
         """Yield each leader's first open proposal, and each acceptor's last vote that has lost."""
@@ -151,8 +160,8 @@ class PanePainter:
         numbers = self._numbers(node)
         if node.status != "up":
             numbers = [_dimmed(way) for way in numbers]
-        if self._view.is_preview and node.role == "leader" and node.phase != "following":
-            numbers = [[*way, Part(" ?", "dim")] for way in numbers]  # it may have lost its quorum
+        if node.role == "leader" and node.phase != "following":
+            numbers = [[*way, *self._doubt] for way in numbers]  # it may have lost its quorum
         return [[*status, *way] for way in numbers]
 
     def _numbers(self, node: NodeView) -> list[list[Part]]:
@@ -179,7 +188,7 @@ class PanePainter:
         """Return whose heartbeats a node hears, and the last of them, as far as they fit."""
         clock = self._clock
         if clock is None or node.status == "crashed":
-            return []
+            return self._doubt
         parts = []
         if node.status == "up" and (node.heartbeats or not self._view.skipped):
             heard = [name for name in heard_leaders(node, clock) if name != node.name]
@@ -221,7 +230,7 @@ class PanePainter:
             verdict = Part(f", but needs {needed}", "fault")
         names = " ".join(heard) or "no acceptor"
         texts = (names, counted(len(heard), "acceptor"), str(len(heard)))
-        ways = [[Part(f" hears {text}"), verdict] for text in texts]
+        ways = [[Part(f" hears {text}"), verdict, *self._doubt] for text in texts]
         return [PaneLine(first_fitting(ways, width))]
 
     def _gap_line(self, node: NodeView, width: int) -> list[PaneLine]:
@@ -229,8 +238,10 @@ class PanePainter:
         view = self._view
         if node.role != "leader" or node.status == "crashed" or not self._has_elections:
             return []
-        if view.is_preview:
-            return [PaneLine([Part(f" gaps {NOT_READ}", "dim")])]
+        if view.is_preview:  # unless it has proposed since, its last proposals are unknown too
+            may_propose = node.phase != "following" and not node.counters["proposed"]
+            unread = "proposals, gaps" if may_propose else "gaps"
+            return [PaneLine(clipped([Part(f" {unread} {NOT_READ}", "dim")], width))]
         own = [gap for gap in self._gaps if gap.node == node.name]
         still_open = [gap for gap in own if gap.outcome == "open"]
         holes = [run for run in self._runs[node.name] if run.holding is Holding.NOTHING]

@@ -139,7 +139,6 @@ def test_zooming_out_keeps_the_numbers_at_the_cursor(monkeypatch: pytest.MonkeyP
     timeline = Mock(activity=series_of(entries), is_live=True, follows=False)
     timeline.has_slow_motion = False
     timeline.revealed_seconds = None
-    timeline.view.is_preview = False
     timeline.view.now = 1.5
     timeline.latest.now = 60.002
     widget = ActivityStrip(GLYPHS)

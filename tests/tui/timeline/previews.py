@@ -25,16 +25,18 @@ BLOCK_ENTRIES = 100
 def shrink_previews(monkeypatch, lead_in: int = 600) -> None:
     """Let a few thousand events be a long recording."""
     monkeypatch.setattr(previewing, "LEAD_IN", lead_in)
-    monkeypatch.setattr(previewing, "WARM_UP", lead_in // 4)
-    monkeypatch.setattr(previewing, "MIN_SKIPPED", 100)
+    monkeypatch.setattr(previewing, "MIN_SKIPPED", 100 / lead_in)
     monkeypatch.setattr(excerpt, "PRECISION_BYTES", 2_000)
     monkeypatch.setattr(files, "READ_BYTES", 16_000)
 
 
-def eventful_run(seed: int, episodes: int, *, has_faults: bool = True) -> list[Entry]:
+def eventful_run(
+    seed: int, episodes: int, level: str = "everything", *, has_faults: bool = True
+) -> list[Entry]:
     """Return a run with a load, bursts, idle times, and faults that begin and end at random."""
     rng = random.Random(seed)
-    cluster = new_cluster(ClusterConfig(**FAST_FAILOVER, seed=seed, snapshot_every=100))
+    config = ClusterConfig(**FAST_FAILOVER, seed=seed, snapshot_every=100, trace_level=level)
+    cluster = new_cluster(config)
     reader = cluster.trace.reader()
     with cluster:
         for episode in range(episodes):
@@ -46,6 +48,59 @@ def eventful_run(seed: int, episodes: int, *, has_faults: bool = True) -> list[E
                 cluster.submit(f"set key{number} {episode}")
                 current_runner().sleep(0.05)
             current_runner().sleep(rng.choice((0.2, 2.0)))
+        cluster.give_up()
+    return reader.drain()
+
+
+def _depose(cluster: Cluster) -> None:
+    cluster.faults.partition([{"L2", "A1", "A2"}, {"L1", "A3", "A4", "A5"}])
+    cluster.submit("set taken over").result()
+    cluster.fail("L1")
+
+
+def _hide_choices(cluster: Cluster) -> None:
+    """Have values chosen of which no leader hears, so that the next one proposes them again."""
+    for acceptor in cluster.acceptors:
+        for leader in cluster.leaders:
+            cluster.faults.cut(acceptor, leader)
+
+
+def _stop_quorum(cluster: Cluster) -> None:
+    for name in ("A1", "A2", "A3"):
+        cluster.fail(name)
+
+
+LASTING_FAULTS = {
+    "failed": lambda cluster: cluster.fail("A1"),
+    "paused": lambda cluster: cluster.pause("A2"),
+    "crashed": lambda cluster: cluster.crash("L2"),
+    "split": lambda cluster: cluster.faults.partition([{"L2", "A1"}, {"L1", "A2", "A3", "A4"}]),
+    "deposed": _depose,
+    "unheard": _hide_choices,
+    "outage": _stop_quorum,
+    "hostile": lambda cluster: cluster.faults.set_profile("hostile"),
+}
+
+
+def lasting_run(fault: str, level: str = "everything", commands: int = 32) -> list[Entry]:
+    """Return a run whose fault outlasts several previews, and ends shortly before the run does."""
+    cluster = new_cluster(ClusterConfig(**FAST_FAILOVER, seed=1, trace_level=level))
+    reader = cluster.trace.reader()
+    with cluster:
+        cluster.submit("set first 1").result()
+        LASTING_FAULTS[fault](cluster)
+        for number in range(5):
+            cluster.submit(f"set early {number}")
+        for number in range(commands if level == "everything" else 5 * commands):
+            if fault not in ("outage", "unheard"):
+                cluster.submit(f"set during {number}")
+            current_runner().sleep(0.25)
+        if fault == "unheard":
+            cluster.fail("L2")
+        cluster.faults.clear()
+        for name in filter(cluster.is_failed, cluster.acceptors):
+            cluster.recover(name)
+        current_runner().sleep(1.5)
         cluster.give_up()
     return reader.drain()
 

@@ -2,19 +2,27 @@
 
 import gzip
 import os
+import re
 
 import pytest
+from msgspec.structs import replace
 
 from paxos_engine import ClusterConfig, Entry, TraceFile, instance_of
+from paxos_engine.roles.events import Skipped, Synced
 from paxos_engine.trace.recording.json_codec import to_line
+from paxos_tui.console.actions import works_in_preview
 from paxos_tui.console.garbage import GarbageCollector
 from paxos_tui.console.screens.help import ViolationScreen
+from paxos_tui.console.widgets.drawn import InPreview
+from paxos_tui.console.widgets.heads import Heads
+from paxos_tui.timeline import previewing
 from paxos_tui.timeline.previewing import PreviewingTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.runtime.driving import new_cluster
-from tests.tui.driving import FAST_FAILOVER, open_run
+from tests.tui.driving import FAST_FAILOVER, lines_of, open_run
 from tests.tui.timeline.previews import (
     eventful_run,
+    lasting_run,
     open_held,
     save,
     shrink_previews,
@@ -130,6 +138,46 @@ def test_a_missing_target_leaves_the_preview(path) -> None:
     assert ending(timeline)[0].entry.seq == 2_000
 
 
+@pytest.mark.parametrize("suffix", [".jsonl", ".zst"])
+@pytest.mark.parametrize("move", ["go_to_event", "go_to_time", "go_to_instance"])
+def test_a_target_past_the_end_is_refused_unread(move, suffix, entries, tmp_path) -> None:
+    path = save(tmp_path / f"run{suffix}", entries)
+    highest = max(filter(None, map(instance_of, entries)))
+    last = {"go_to_event": entries[-1].seq, "go_to_time": entries[-1].t - 1e-5}.get(move, highest)
+    timeline = jumped(path, move, last + 1)
+    assert timeline.pop_missed_target()
+    assert (timeline.seq, timeline.indexed_count) == (0, 0)
+    assert not jumped(path, move, last).pop_missed_target()
+
+
+def test_an_instance_that_is_named_but_never_proposed_is_found(entries, tmp_path) -> None:
+    early = next(filter(instance_of, entries))
+    changed = list(entries)
+    changed[early.seq] = replace(early, event=replace(early.event, instance=9_000))
+    assert jumped(save(tmp_path / "run.jsonl", changed), "go_to_instance", 9_000).seq == early.seq
+
+
+def test_a_shorter_run_at_the_end_of_the_file_hides_no_event(entries, tmp_path) -> None:
+    path = save(tmp_path / "run.jsonl", [*entries[:2_000], *entries[:1_500] * 9])
+    assert jumped(path, "go_to_event", 1_999).seq == 1_999
+
+
+@pytest.mark.parametrize("suffix", [".jsonl", ".zst"])
+def test_long_lines_shorten_the_lead_in(suffix, entries, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(previewing, "LEAD_IN_BYTES", 30_000)
+    timeline = jumped(save(tmp_path / f"run{suffix}", entries), "go_to_event", 650)
+    assert timeline.view.is_preview  # which ordinary lines do not get so near the start
+    read = entries[timeline.view.skipped : 650]
+    assert 10_000 < sum(len(to_line(entry)) for entry in read) <= 30_000
+
+
+def test_the_reason_of_a_hole_makes_no_preview(entries, tmp_path) -> None:
+    hole = Entry(1, 0.0, "trace", Skipped(1, "not read yet"))
+    timeline = jumped(save(tmp_path / "run.jsonl", [entries[0], hole, *entries[2:50]]))
+    assert timeline.view.skipped
+    assert not timeline.view.is_preview
+
+
 def test_playback_goes_on_through_the_change(path) -> None:
     timeline = jumped(path, "go_to_event", 2_000)
     timeline.player.toggle()
@@ -168,6 +216,76 @@ async def test_a_preview_does_not_pass_off_what_it_has_not_read_as_none(path) ->
         assert "Waiting commands, and all that has a ?, are not read yet." in console.status()
         assert "gap filling  not read yet" in console.screen()
         assert "older keys are not read yet" in console.rows("state")[-1]
+
+
+async def test_an_ordinary_preview_has_unmarked_rows_and_states(monkeypatch, tmp_path) -> None:
+    shrink_previews(monkeypatch)
+    entries = lasting_run("failed", commands=8)
+    async with open_held(save(tmp_path / "run.jsonl", entries), (80, 24)) as console:
+        await console.press("#")
+        await console.type("2.4s")
+        assert console.view.is_preview
+        assert console.status().startswith(" L2 is primary.")
+        assert re.search("state +up +up +DOWN +up", console.screen())
+        assert re.search(r"set during \d$", lines_of(console.pane("instances"))[-1])
+        rows = [row for row in console.ladder() if "accept" in row]
+        assert rows
+        assert all("╎" in row and "✗" not in row and row.endswith("?") for row in rows)
+
+
+async def test_a_pane_that_declares_nothing_is_left_out(path, monkeypatch) -> None:
+    monkeypatch.delattr(Heads, "IN_PREVIEW")
+    assert Heads.IN_PREVIEW is InPreview.UNREAD
+    async with open_held(path) as console:
+        await console.press("end")
+        assert "".join(lines_of(console.app.main.picture.heads)) == "not read yet"
+        await release(console)
+        assert "primary" in "".join(lines_of(console.app.main.picture.heads))
+
+
+def test_an_action_that_declares_nothing_waits() -> None:
+    assert not works_in_preview("look.something_new")
+
+
+async def test_a_log_without_rows_says_that_they_are_being_read(entries, tmp_path) -> None:
+    last = next(it for it in reversed(entries[:1_000]) if type(it.event) is Synced)
+    quiet = [replace(last, seq=seq, t=entries[999].t) for seq in range(1_000, 2_000)]
+    async with open_held(save(tmp_path / "run.jsonl", [*entries[:1_000], *quiet])) as console:
+        await console.press("end")
+        assert console.ladder()[0] == " The rows are still being read."
+        await release(console)
+        assert "being read" not in console.screen()
+
+
+async def test_an_open_explanation_waits_for_the_next_node(path) -> None:
+    async with open_held(path) as console:
+        before = await console.why("e")
+        await console.press("end", "n")
+        assert console.app.main.why.text == before
+        assert "any key cancels" in console.status()
+        await release(console)
+        assert console.app.main.why.sentences[0].startswith("L2")
+        assert "not seen" not in console.app.main.why.text
+
+
+async def test_a_key_during_a_jump_waits_for_the_exact_view(path, monkeypatch) -> None:
+    preview = PreviewingTimeline._preview
+
+    def slowly(timeline, jump, goal):
+        for _ in range(200):
+            current_runner().now += 0.01
+            yield 0.5
+        return (yield from preview(timeline, jump, goal))
+
+    monkeypatch.setattr(PreviewingTimeline, "_preview", slowly)
+    async with open_held(path) as console:
+        monkeypatch.setattr(current_runner(), "cpu_clock", current_runner().clock)
+        await console.tap("end")
+        await console.tap("T")
+        await console.wait_for_status("This needs the earlier events")
+        assert console.app.screen is console.app.main
+        await release(console)
+        assert console.app.screen is not console.app.main
 
 
 async def test_collections_spare_the_keys_until_all_is_read(path, monkeypatch) -> None:
