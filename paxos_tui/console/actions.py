@@ -229,7 +229,7 @@ _NETWORK: Final = (
         "network.make_gap",
         "G",
         "make a gap",
-        "Make a gap and stop on it, to step through how a no-op fills it",
+        "Make a gap and stop on it, or in slow motion before it",
         ("no-op",),
     ),
 )

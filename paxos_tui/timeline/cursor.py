@@ -262,7 +262,7 @@ class Cursor:
         """Set `slow_playback`. If the rows are ahead of the cursor, seek here anew instead."""
         line = self._place.line
         if self._ladder_place.line == line:
-            self.slow_playback = SlowPlayback(self._ladder.copy())
+            self.slow_playback = SlowPlayback(self._ladder.copy(), self._view.now)
             return
         self._near = Checkpoints()
         self._recent = Checkpoints()

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from paxos_engine.wire.pace import IDLE_RATE
 from paxos_tui.timeline.cursor import Cursor
+from paxos_tui.timeline.slow_playback import SlowPlayback
 
 SPEEDS: Final = (IDLE_RATE, 0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 64.0, 256.0)
 """Playback speeds, in recorded seconds per real second. Slow motion has the lowest."""
@@ -62,6 +63,7 @@ class TimelinePlayer:
 
     Attributes:
         flight_seconds: the real seconds for which a message travels; 0 unless in slow motion.
+        skips_quiet_time: whether slow motion hurries to the next arrival, until `toggle`.
     """
 
     def __init__(self, cursor: Cursor, narration: Narration, speed: float = 1.0) -> None:
@@ -69,6 +71,7 @@ class TimelinePlayer:
         self.narration = narration
         self.speed = speed
         self.flight_seconds = 0.0
+        self.skips_quiet_time = False
         self.playing = False
         self.stop_at: int | None = None  # the line of a violation, where playback stops
         self._clock = 0.0
@@ -77,6 +80,7 @@ class TimelinePlayer:
     def toggle(self) -> None:
         """Play, or pause."""
         self.playing = not self.playing
+        self.skips_quiet_time = False
         self._clock = self.cursor.view.now
         self._pause_left = 0.0
 
@@ -117,8 +121,8 @@ class TimelinePlayer:
                 return False
             if not self.playing or self._pause_left > 0:
                 return False
-            if slow_playback is not None and (run_time := slow_playback.run_time) is not None:
-                self._clock = run_time
+            if slow_playback is not None:
+                self._clock = self._slow_time(slow_playback, following.entry.t)
             if following.entry.t > self._clock:
                 self.cursor.view.advance(self._clock)
                 return False
@@ -142,6 +146,13 @@ class TimelinePlayer:
             self._clock = cursor.view.now
             cursor.begin_slow_playback()
         return cursor.slow_playback is not None
+
+    def _slow_time(self, slow_playback: SlowPlayback, next_time: float) -> float:
+        """Return the time up to which slow motion goes on; the next entry is at `next_time`."""
+        if (run_time := slow_playback.run_time) is not None:
+            return run_time
+        is_quiet = self.skips_quiet_time and not slow_playback.ladder.has_new_end
+        return next_time if is_quiet else self._clock
 
     def _stop(self) -> None:
         """End the playback, and show the rows as they are at any other stop of the cursor."""

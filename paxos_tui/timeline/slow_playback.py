@@ -4,9 +4,13 @@ The events keep their order and their times. An arrival waits until its message 
 the screen for one flight, however short its real journey was.
 """
 
+from collections.abc import Iterator
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from paxos_engine import Entry, Ladder
+from paxos_engine.ladder.rounds import ROW_KINDS
+from paxos_engine.ladder.rows import RowMessage
 from paxos_engine.roles.events import BY_USER, Delivered, Lost, Refused, Sent
 from paxos_engine.wire.pace import FLIGHT, REACTION
 
@@ -29,14 +33,19 @@ class SlowPlayback:
 
     Args:
         ladder: the rows up to the cursor and no further, which this object goes on to build.
+        start: the run's time at the cursor. What has left just before it still travels.
     """
 
-    def __init__(self, ladder: Ladder) -> None:
+    def __init__(self, ladder: Ladder, start: float) -> None:
         ladder.show_each_try()
         self.ladder = ladder
         self._now = 0.0  # the time on the screen, counted in flights
         self._flights: dict[str, _Flight] = {}  # by message id, oldest first
         self._losses: dict[str, Entry] = {}  # by message id; shown when the flight ends
+        for message in sorted(_just_sent(ladder, start), key=attrgetter("seq")):
+            flown = (start - message.t) / FLIGHT if ladder.is_slow else 0.0
+            if flown < 1:
+                self._flights[message.ident] = _Flight(message.t, -flown)
 
     @property
     def flights(self) -> dict[str, float]:
@@ -78,3 +87,13 @@ class SlowPlayback:
         self.ladder.apply(entry)
         if isinstance(event, Sent) and self.ladder.is_in_flight(event.message):
             self._flights[event.message] = _Flight(entry.t, self._now)
+
+
+def _just_sent(ladder: Ladder, now: float) -> Iterator[RowMessage]:
+    """Yield the messages in flight whose rows have their time and their kind."""
+    for row in reversed(ladder.rows):
+        if row.t < now - MAX_LEAD_SECONDS:
+            return
+        for message in row.messages:
+            if not (message.fate or message.delayed) and ROW_KINDS[type(message.body)] == row.what:
+                yield message

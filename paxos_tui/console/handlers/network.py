@@ -197,6 +197,8 @@ def gap_guide(timeline: Timeline, made: MadeGap, step_keys: str) -> str:
         step_on = "Space plays in slow motion." if timeline.is_still else "Space pauses."
     if timeline.is_seeking:
         return f"{gap}: moving the cursor."
+    if timeline.flight_seconds and timeline.seq < made.submitted_seq:
+        return f"{gap} is made. This is just before the accident. {step_on}"
     view = timeline.view
     is_open = any(line.instance == filled.instance for line in view.open_gaps)
     if timeline.seq < made.opened_seq:  # the old primary may not have failed yet

@@ -18,7 +18,9 @@ class SlowMotion(Handler):
         """Go to the next higher speed, or the next lower one if `steps` is negative."""
         pace = self.timeline.pace
         if pace is None:
-            self.dialogs.warn("An attached cluster runs in real time, and cannot be slowed.")
+            self.dialogs.warn(
+                "An attached cluster runs in real time, and cannot be slowed. Its past can."
+            )
         elif self.viewer.is_making_gap:
             self.dialogs.warn("A gap is being made, which needs full speed.")
         else:
@@ -39,14 +41,15 @@ class SlowMotion(Handler):
     def stop_after_next_arrival(self) -> None:
         """Let the slow motion that has just gone on stop again after an arrival or a loss."""
         self.is_going_to_arrival = True
-        self._has_arrived()  # earlier ones do not count
+        self.timeline.player.skips_quiet_time = True
+        self.timeline.log.ladder().forget_ends()
 
     def tick(self) -> None:
         """Stop if the arrival has come, and rejoin a stopped present that playback has reached."""
         timeline = self.timeline
         if timeline.is_still or not timeline.flight_seconds:
             self.is_going_to_arrival = False
-        elif self.is_going_to_arrival and not timeline.is_landing and self._has_arrived():
+        elif self.is_going_to_arrival and self._has_arrived:
             self.is_going_to_arrival = False
             stop = self.toggle_stop if timeline.follows else timeline.player.toggle
             stop()
@@ -55,9 +58,12 @@ class SlowMotion(Handler):
             timeline.go_to_now()
             self.main.follow()
 
+    @property
     def _has_arrived(self) -> bool:
-        """Return whether a flight on the screen has ended since the last call."""
-        return self.timeline.flights is not None and self.timeline.log.ladder().pop_has_new_end()
+        """Whether a flight on the screen has ended, and its receivers have had their turn."""
+        timeline = self.timeline
+        has_ended = timeline.flights is not None and timeline.log.ladder().has_new_end
+        return has_ended and not timeline.is_landing
 
     def end(self) -> bool:
         """Return to full speed; return whether the cluster was in slow motion."""

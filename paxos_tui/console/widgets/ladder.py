@@ -140,7 +140,8 @@ class LadderPane(Drawn, can_focus=True):
                 return self._last(painter, reversed(log.last_page()), height)
             return _paused_page(painter, log, height)
         if painter.flights is not None:
-            newest = list(islice(filter(log.shows, reversed(log.lines())), MAX_OPEN_ROWS))
+            shown = (it for it in reversed(log.lines()) if log.shows(it) or painter.progress_of(it))
+            newest = list(islice(shown, MAX_OPEN_ROWS))
             kept = _keep_travelling(painter, newest, height)
             self.leaves_out_rows = kept is not None
             return self._last(painter, kept or newest, height)
@@ -369,7 +370,8 @@ def _heading(
     title = "message log" if timeline.view.tells_messages else NO_MESSAGES
     log = timeline.log
     if log.filter_text:
-        right = f"only rows with: {visible(log.filter_text, 30)}  escape shows all"
+        rows = "rows" if timeline.flights is None else "flights, and rows"
+        right = f"only {rows} with: {visible(log.filter_text, 30)}  escape shows all"
     elif log.cleared_seq:
         right = "cleared  escape shows all"
     elif pane.shows_preview:

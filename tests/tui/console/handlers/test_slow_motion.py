@@ -375,7 +375,7 @@ async def test_a_gap_is_made_at_full_speed():
         assert "back at full speed" in console.status()
         await console.press("minus")
         assert console.last_message() == "A gap is being made, which needs full speed."
-        await console.wait_for_status("is found later")
+        await console.wait_for_status("is made")
         await console.press("end", "minus")
         assert "SLOW MOTION" in console.top()
 

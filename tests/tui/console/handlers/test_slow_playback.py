@@ -152,6 +152,40 @@ async def test_the_full_stop_plays_the_selected_row_of_a_recording():
         assert flying_labels(console) == ["accept #3"]
 
 
+async def test_a_message_that_has_left_before_the_playback_began_travels_too():
+    entries = recorded_round()
+    request = [it for it in entries if isinstance(it.event, ev.Sent) and it.node == "C1"][-1]
+    async with open_run(entries) as console:
+        await console.press("number_sign")
+        await console.type(f"event {request.seq}")
+        await console.press(*SLOW, "space")
+        watched, pictures = await seconds_in_flight(console, "request set x 1")
+        assert watched == pytest.approx(1, abs=0.25)
+        assert pictures >= 4
+
+
+async def test_the_full_stop_skips_the_quiet_time_before_an_arrival_but_not_after_it():
+    async with open_run(recorded_round()) as console:
+        await console.press("number_sign")
+        await console.type("0.3s")
+        await console.press(*SLOW, "full_stop")
+        await console.next_frame()
+        assert flying_labels(console) == ["request set x 1"]
+        await console.go_up_to("reply #2")
+        await console.press("full_stop")
+        await console.until(lambda: "PAUSED" in console.top())
+        assert not row_with(console, "request set x 1")
+
+
+async def test_a_filter_hides_no_message_that_the_clock_waits_for():
+    async with open_run(recorded_round()) as console:
+        await select_request(console)
+        await console.press(*SLOW, "space", "slash", *"reply", "enter")
+        await console.until(lambda: is_flying(console, "accept #3"))
+        assert not row_with(console, "request set x 1")
+        assert "only flights, and rows with: reply" in console.screen()
+
+
 async def test_the_full_stop_also_stops_at_a_loss():
     async with slow_console() as console:
         await submit_until_flying(console, "request set x 1")
@@ -234,7 +268,7 @@ async def test_a_row_under_a_folded_load_travels_and_no_later_row_is_shown():
 async def test_a_gap_from_slow_motion_is_played_from_before_the_accident():
     async with slow_console() as console:
         await console.press("G")
-        await console.wait_for_status("Space plays in slow motion.")
+        await console.wait_for_status("just before the accident. Space plays in slow motion.")
         assert not console.app.timeline.is_slow
         assert not console.view.pending
         await console.press("space")
