@@ -21,7 +21,7 @@ from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.textual_private.resizing import UsesLatestSize
 from paxos_tui.console.view_spec import Mode, ViewSpec, view_spec
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.console.widgets.drawn import Drawn, InPreview
+from paxos_tui.console.widgets.drawn import Drawn
 from paxos_tui.console.widgets.footer import KeyLine
 from paxos_tui.console.widgets.heads import NodeChosen
 from paxos_tui.console.widgets.ladder import LadderPane
@@ -97,7 +97,6 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.has_changed_fault = False  # the user has, since the explanation was opened
         # Keep references: querying for a widget every frame costs more than painting it.
         self._top = TopLine()
-        self._top.IN_PREVIEW = InPreview.RIGHT
         self.ladder = LadderPane(id="ladder")
         self.ladder.glyphs = glyphs
         self.lab = LabPanes()

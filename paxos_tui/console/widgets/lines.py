@@ -8,7 +8,7 @@ from rich.cells import cell_len
 from paxos_engine import Header
 from paxos_engine.trace.value_text import with_typed_commands
 from paxos_tui.console.view_spec import ViewSpec
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine, InPreview
 from paxos_tui.picture.columns import USUAL_WIDTH
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import (
@@ -47,6 +47,8 @@ class Line(Drawn):
 
 class TopLine(Line):
     """Shows the title, active faults, how far back the cursor is, and the safety verdict."""
+
+    IN_PREVIEW = InPreview.RIGHT
 
     def show(self, timeline: Timeline, hidden: Sequence[str] = ()) -> None:
         """Update the line, always keeping the verdict, and a note on the `hidden` nodes."""
