@@ -19,6 +19,7 @@ from paxos_engine.roles.values import ZERO
 from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
+from paxos_engine.trace.value_text import as_typed
 from paxos_engine.trace.view import holdings
 from paxos_tui.picture.nodes.pane import PanePainter
 from paxos_tui.picture.parts import GLYPHS, text_of
@@ -108,7 +109,7 @@ def check_records(line, instances, real, seen):
         (instance,) = instances
         chosen = real.is_leader and real.role.log.chosen(instance)
         value = chosen.value if real.is_leader else real.record(instance)[1]
-        assert line["what"] == visible(words(value))
+        assert line["what"] == visible(words(as_typed(value)))
     seen["unsynced leader" if real.is_leader else "unsynced vote"] += bool(unsynced)
     seen["joined"] += len(held) < len(instances)
 
