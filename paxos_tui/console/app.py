@@ -74,7 +74,8 @@ from paxos_tui.live_cluster import LiveCluster, stop_at_once
 from paxos_tui.picture.heartbeats import heartbeat_step
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.text import visible
-from paxos_tui.timeline.timeline import LiveTimeline, Timeline
+from paxos_tui.timeline.live import LiveTimeline
+from paxos_tui.timeline.timeline import Timeline
 
 INDEX_SECONDS: Final = 0.01
 LAGGING_INDEX_SECONDS: Final = 0.05

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine.trace.view.reachability import smallest_quorum
 from paxos_tui.live_cluster import SILENT_STATUSES
 from paxos_tui.text import visible
-from paxos_tui.timeline.timeline import LiveTimeline
+from paxos_tui.timeline.live import LiveTimeline
 
 if TYPE_CHECKING:  # only `attach` may import ZeroMQ
     from paxos_engine.distributed.attach.attached import AttachedCluster

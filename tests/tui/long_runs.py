@@ -4,7 +4,7 @@ from paxos_engine import ClusterConfig
 from paxos_engine.journal.checkpoints import PACKED_SPACING_RATIO
 from paxos_engine.trace.store import archive
 from paxos_tui.timeline import cursor, index, sources
-from paxos_tui.timeline.timeline import LiveTimeline
+from paxos_tui.timeline.live import LiveTimeline
 from tests.runtime.driving import new_cluster, submit_all
 from tests.virtual_time import current_runner
 

@@ -18,7 +18,7 @@ from paxos_engine.trace.store.quota import Quota
 from paxos_tui.console.handlers import seek
 from paxos_tui.console.widgets.instance_text import facts_of
 from paxos_tui.timeline import cursor, rereading
-from paxos_tui.timeline.timeline import LiveTimeline
+from paxos_tui.timeline.live import LiveTimeline
 from tests.runtime.driving import new_cluster, submit_all
 from tests.tui.driving import open_run, timeline_of
 from tests.tui.long_runs import INSTANCES_KEPT, finished, run_with_faults, shrink_caches

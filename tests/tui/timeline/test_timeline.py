@@ -12,7 +12,8 @@ from paxos_tui.console.handlers import seek
 from paxos_tui.console.screens.scenarios import ScenarioList
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.timeline import index, sources
-from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
+from paxos_tui.timeline.live import LiveTimeline
+from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
 from tests.ladder.runs import storm
 from tests.runtime.driving import new_cluster, submit_all

@@ -22,7 +22,8 @@ from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.screens.help import HelpScreen
 from paxos_tui.console.view_spec import SIDE, ViewSpec
-from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
+from paxos_tui.timeline.live import LiveTimeline
+from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.tui.driving import lines_of, open_run, open_trace, recorded
 
 

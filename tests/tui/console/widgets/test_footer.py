@@ -10,7 +10,8 @@ from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.widgets.footer import fit_entries, footer_parts
 from paxos_tui.picture.parts import text_of
 from paxos_tui.timeline.lab import LabTimeline
-from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline, Timeline
+from paxos_tui.timeline.live import LiveTimeline
+from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from tests.tui.driving import timeline_of
 from tests.tui.lessons import at_task
 
