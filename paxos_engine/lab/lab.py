@@ -16,10 +16,9 @@ from paxos_engine.lab.arguments import known_revision, new_origin
 from paxos_engine.lab.branches import Branch, Branches, branch_name
 from paxos_engine.lab.choices import Choice
 from paxos_engine.lab.moves import actions_of, parse_line, submit_move
-from paxos_engine.lab.playthrough import Playthrough, VariantRaised
+from paxos_engine.lab.playthrough import Playthrough
 from paxos_engine.lab.save import SavedBranch, moves_of, portable_branch, save_branch
 from paxos_engine.progress import Progress
-from paxos_engine.roles.assembly.clone import CopyRefused
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_engine.roles.assembly.variant import Variant
@@ -44,7 +43,7 @@ from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.scenarios.wrong_rules import rule_sets
-from paxos_engine.simulation.cut import LabError
+from paxos_engine.simulation.cut import LabError, VariantRaised
 from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.trace.value_text import value_text
 
@@ -211,10 +210,7 @@ class Lab:
             origin = replace(origin, code=wrong_rule)
             wrong_rule = wrong_rule.name
         self._origin = origin
-        try:
-            self._play = Playthrough(origin, wrong_rule)
-        except CopyRefused as error:
-            raise VariantRaised(str(error)) from error
+        self._play = Playthrough(origin, wrong_rule)
         self._branches = Branches(self._play)
 
     def fork(self) -> Lab:
@@ -593,11 +589,19 @@ class VariantLab(Lab):
 
     def __init__(self, variant: RuleSet, start: Setup, *, plays_opening: bool = True) -> None:
         self._begin(built_in_origin(start, variant.classes if plays_opening else RIGHT), variant)
+        self._play.checks_copies = False
 
 
 def origin_of(lab: Lab) -> Origin:
     """Return where a lab begins. This is no property, because those of `Lab` are public."""
     return lab._origin  # noqa: SLF001
+
+
+def fork_for_search(lab: Lab) -> Lab:
+    """Return a fork with quicker moves, which refuses an attribute only when it has to copy it."""
+    other = lab.fork()
+    other._play.checks_copies = False  # noqa: SLF001
+    return other
 
 
 def played_uncopied(lab: Lab, moves: Iterable[str]) -> Lab:
@@ -608,6 +612,7 @@ def played_uncopied(lab: Lab, moves: Iterable[str]) -> Lab:
     """
     fresh = copy.copy(lab)
     play = fresh._play = Playthrough(uncopied_origin(lab._origin), lab._play.first_rule)  # noqa: SLF001
+    play.checks_copies = False
     for move in moves:
         play.advance(move, by_content=True)
     return fresh

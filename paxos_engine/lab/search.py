@@ -7,7 +7,7 @@ from functools import partial
 from typing import Final, Literal
 
 from paxos_engine.checks.agreement import ONE_VALUE
-from paxos_engine.lab.lab import Lab
+from paxos_engine.lab.lab import Lab, fork_for_search
 from paxos_engine.lab.shrink import Finding, client_violation, confirm, shrink, violation_of
 from paxos_engine.lab.takeovers import play_random_branch
 from paxos_engine.roles.assembly.rule_set import RuleSet
@@ -105,7 +105,7 @@ def break_it(
     Raises:
         LabError: the rule is unknown or only stops progress, or there is nothing left to break.
     """
-    start = lab.fork()
+    start = fork_for_search(lab)
     if wrong_rule is not None and wrong_rule != lab.wrong_rule:
         start.do(f"rules {wrong_rule or 'right'}")
     rule = start.wrong_rule

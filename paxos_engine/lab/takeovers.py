@@ -14,13 +14,12 @@ from typing import Final
 from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.moves import submit_move
-from paxos_engine.lab.playthrough import VariantRaised
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.values import ProposalNumber
-from paxos_engine.simulation.cut import LabError
+from paxos_engine.simulation.cut import LabError, VariantRaised
 
 type Moves = Iterator[str]
 """Each move is made before the next one is generated."""

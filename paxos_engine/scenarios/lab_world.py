@@ -6,7 +6,7 @@ world behaves exactly like the original.
 
 import shlex
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -14,6 +14,7 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
+from paxos_engine.roles.assembly.clone import CopyRefused
 from paxos_engine.roles.assembly.config import Rules
 from paxos_engine.roles.assembly.rule_set import SOME_WRONG_RULE, RuleSet, is_variant_name
 from paxos_engine.roles.clients.client import PaxosClient
@@ -40,8 +41,8 @@ from paxos_engine.scenarios.single import (
     wanted_value,
 )
 from paxos_engine.scenarios.wrong_rules import rule_sets
-from paxos_engine.simulation.cut import RunCut
-from paxos_engine.simulation.nodes import describe_defect
+from paxos_engine.simulation.cut import RunCut, VariantRaised
+from paxos_engine.simulation.nodes import NodeState, describe_defect
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.simulation.variant_quorums import quorum_sizes
@@ -116,7 +117,13 @@ class LabWorld(ScriptedWorld):
         self.cluster.written_off = cut.written_off
         self.cluster.disk_delay = self.faults.disk_delay
         self.cluster.slow_disks = {name: self.faults.disk_delay_of(name) for name in cut.nodes}
-        self.cluster.resume(cut.nodes, cut.config.rules, copies=not cut.is_disposable)
+        self._resume(cut.nodes, cut.config.rules, copies=not cut.is_disposable)
+
+    def _resume(self, states: Mapping[str, NodeState], rules: Rules, *, copies: bool) -> None:
+        try:
+            self.cluster.resume(states, rules, copies=copies)
+        except CopyRefused as error:
+            raise VariantRaised(str(error)) from error
 
     def copy(self, sinks: Iterable[Sink] = (), *, checked: bool = True) -> LabWorld:
         """Return an independent copy that reports to other sinks."""
@@ -217,7 +224,7 @@ class LabWorld(ScriptedWorld):
                 return str(error)
             self.checker.judge_variant(votes_needed)
         copies = rules.is_variant and not self._cut.is_disposable
-        self.cluster.resume(self.cluster.states(), self.classes_of(rules), copies=copies)
+        self._resume(self.cluster.states(), self.classes_of(rules), copies=copies)
         return ""
 
     def classes_of(self, rules: RuleSet) -> Rules:

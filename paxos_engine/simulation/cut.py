@@ -14,6 +14,10 @@ class LabError(ValueError):
     """A moment cannot be continued, or a move is impossible; the text says why, in one line."""
 
 
+class VariantRaised(LabError):
+    """The code of a variant raised an exception, or its nodes hold what cannot be copied."""
+
+
 @dataclass(frozen=True, slots=True)
 class RunCut:
     """The state of a run after one entry. Copy its parts before changing them.

@@ -18,6 +18,7 @@ from paxos_engine.journal.past import MAX_WRITER_LAG, Past
 from paxos_engine.journal.replay import Hole, InputPosition, JournalReplay
 from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.progress import CHUNK, Progress
+from paxos_engine.roles.assembly.clone import CopyRefused
 from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.simulation.cut import LabError, RunCut
 from paxos_engine.simulation.disk import SimulatedDisk
@@ -109,7 +110,7 @@ def network_at(past: Past, at: int, progress: Progress) -> tuple[int, NetworkSta
 def _refusing() -> Iterator[None]:
     try:
         yield
-    except (Hole, JournalError) as error:
+    except (Hole, JournalError, CopyRefused) as error:
         raise LabError(f"this moment cannot be continued: {error}") from error
 
 

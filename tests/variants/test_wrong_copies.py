@@ -84,6 +84,24 @@ HOLDS_A_GENERATOR = """
         self.turns = (turn for turn in range(3))
 """
 
+GETS_A_GENERATOR = """
+    def receive(self, envelope, now):
+        if self.name == "A2" and envelope.sender == "L1":
+            self.turns = (turn for turn in range(3))
+        return super().receive(envelope, now)
+"""
+
+FORGETS = """
+    class Forgets(RIGHT.acceptor_protocol):
+        def report(self):
+            return None
+    def start(self, now):
+        self._protocol = self.Forgets
+        return super().start(now)
+"""
+
+CANNOT_COPY = r"cannot copy Mine\.turns: .*generator"
+
 NO_VERDICT = "no verdict on mine.py: copies of its nodes break .* never copied do not"
 
 
@@ -181,13 +199,43 @@ def test_a_value_that_only_copies_learn_too_early_gives_no_verdict(tmp_path):
 
 
 def test_the_lab_names_an_attribute_that_cannot_be_copied(tmp_path):
-    with pytest.raises(LabError, match=r"^cannot copy Mine\.turns: .*generator"):
+    with pytest.raises(LabError, match=f"^{CANNOT_COPY}"):
         Lab(write_variant(tmp_path, "acceptor", HOLDS_A_GENERATOR))
 
 
+@pytest.mark.parametrize(
+    ("enter", "moves"),
+    [
+        (Lab, ["deliver accept L1->A2"]),
+        (Lab, ["run-on 60"]),  # long enough for a snapshot
+        (Lab, ["deliver accept L1->A2", "rules right"]),
+        (Lab.single, ["claim L1", "deliver prepare L1->A2"]),
+    ],
+)
+def test_a_move_after_which_a_node_cannot_be_copied_is_refused(enter, moves, tmp_path):
+    lab = enter(write_variant(tmp_path, "acceptor", GETS_A_GENERATOR))
+    lab.do("crash A3")
+    before = lab.moves, lab.entries.copy(), lab.choices(), lab.branches()
+    with pytest.raises(LabError, match=r"^cannot copy \w+\.turns: .*generator"):
+        lab.do(*moves)
+    assert (lab.moves, lab.entries, lab.fork().choices(), lab.branches()) == before
+
+
+def test_break_it_names_an_attribute_that_cannot_be_copied(tmp_path):
+    with pytest.raises(LabError, match=CANNOT_COPY):
+        list(break_it(Lab(write_variant(tmp_path, "acceptor", GETS_A_GENERATOR + FORGETS))))
+
+
+def test_the_lab_of_a_recording_names_an_attribute_that_cannot_be_copied(tmp_path):
+    body = GETS_A_GENERATOR.replace('self.name == "A2" and envelope.sender == "L1"', "now > 0")
+    with pytest.raises(LabError, match=CANNOT_COPY):
+        from_recording(write_variant(tmp_path, "acceptor", body))
+
+
 @pytest.mark.slow
-def test_the_search_names_an_attribute_that_cannot_be_copied(tmp_path):
-    file = write_variant(tmp_path, "acceptor", HOLDS_A_GENERATOR)
+@pytest.mark.parametrize("body", [HOLDS_A_GENERATOR, GETS_A_GENERATOR], ids=["early", "late"])
+def test_the_search_names_an_attribute_that_cannot_be_copied(body, tmp_path):
+    file = write_variant(tmp_path, "acceptor", body)
     code, _, err = explore(file, "--runs=2", "--jobs=1")
     assert code == 2
     assert "cannot copy Mine.turns" in " ".join(err.split())
