@@ -128,6 +128,18 @@ def test_an_undo_takes_back_what_a_cache_or_a_global_holds_too(memory, tmp_path)
     assert lab.do("deliver accept L1->A1") == first
 
 
+def test_an_undo_does_not_see_what_nodes_that_were_never_copied_did_to_a_global(tmp_path):
+    body = IGNORES_REPEATS.format(memory="self.Memory(self.table[self.name])")
+    lab = Lab(write_variant(tmp_path, "acceptor", body))
+    first = lab.do("deliver accept L1->A1")
+    played_uncopied(lab, lab.moves)  # as `break_it` does with each finding
+    lab.undo()
+    assert lab.do("deliver accept L1->A1") == first
+    lab.switch_rules("")
+    lab.switch("A")
+    assert lab.entries == first
+
+
 def test_a_method_of_a_part_stays_bound_to_it_when_the_lab_switches_to_a_variant(tmp_path):
     body = """
         def __init__(self, *arguments, **options):
