@@ -16,6 +16,9 @@ from paxos_engine.scenarios.parser import parse_scenario
 from paxos_engine.scenarios.runner import pin_source
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.variant_file import load_variant
+from paxos_engine.simulation.exhaustive.counterexample import check_entries, play_path
+from paxos_engine.simulation.exhaustive.moves import Bounds
+from paxos_engine.simulation.exhaustive.search import Search
 from paxos_engine.trace.store.packed import Packable
 from paxos_engine.variants.chains import ChainKind, ChainSearch
 from paxos_engine.variants.runs import ChainRun
@@ -75,6 +78,16 @@ IGNORES_REPEATS = """
         if envelope.message in self.memory.seen:
             return self.tick(now)
         self.memory.seen.add(envelope.message)
+        return super().receive(envelope, now)
+"""
+
+NOTES_SENDERS = """
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.heard = {empty}
+    def receive(self, envelope, now):
+        heard, sender = self.heard, envelope.sender
+        {note}
         return super().receive(envelope, now)
 """
 
@@ -177,6 +190,57 @@ def test_a_safe_variant_with_a_closure_over_the_node_is_not_called_unsafe(tmp_pa
     report = json.loads(out)
     assert report["finding"] is None
     assert report["complete"]
+
+
+def small_search(file, acceptors=3):
+    return Search(Bounds(acceptors, rounds=1, rules=load_variant(file).classes)).run()
+
+
+@pytest.mark.slow
+def test_a_dict_whose_order_is_never_read_makes_no_more_states_than_a_set(tmp_path):
+    found = [
+        small_search(write_variant(tmp_path, "acceptor", body, name), acceptors=2)
+        for name, body in [
+            ("a_dict.py", NOTES_SENDERS.format(empty="{}", note="heard[sender] = True")),
+            ("a_set.py", NOTES_SENDERS.format(empty="set()", note="heard.add(sender)")),
+        ]
+    ]
+    assert [search.verdict for search in found] == ["safe", "safe"]
+    assert found[0].states == found[1].states
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("weights", ["dict()", "defaultdict(int)", "Counter()"])
+def test_a_leader_with_the_same_entry_for_each_acceptor_is_searched(weights, tmp_path):
+    body = f"""
+        def __init__(self, *arguments, **options):
+            from collections import Counter, defaultdict
+            super().__init__(*arguments, **options)
+            self.weights = {weights}
+            self.weights.update(dict.fromkeys(self.quorums.acceptors, 1))
+    """
+    assert small_search(write_variant(tmp_path, "leader", body), acceptors=2).verdict == "safe"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("order", [["L1", "L2"], ["L2", "L1"]])
+def test_harm_that_needs_one_order_of_a_dict_is_found(order, tmp_path):
+    body = f"""
+        class Lenient(RIGHT.acceptor_protocol):
+            def may_accept(self, number):
+                return True
+        heard = dict()
+        def receive(self, envelope, now):
+            is_lenient = list(self.heard) == {order} and self.highest.round == 1
+            is_prepare = type(envelope.message).__name__ == "Prepare"
+            self.heard = self.heard | {{envelope.sender if is_prepare else "an accept": True}}
+            self._protocol = self.Lenient if is_lenient else RIGHT.acceptor_protocol
+            effects = super().receive(envelope, now)
+            self._protocol = RIGHT.acceptor_protocol
+            return effects
+    """
+    found = small_search(write_variant(tmp_path, "acceptor", body))
+    assert check_entries(play_path(found.path).entries).violation
 
 
 def test_a_pass_of_the_exhaustive_search_names_its_assumption(tmp_path):

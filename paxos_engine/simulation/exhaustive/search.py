@@ -136,10 +136,13 @@ class Search:
                         came_from[successor] = state
                         if not moves.agrees(successor):
                             self.depth += 1
+                            if exact := moves.with_fewer_reductions(has_finding=True):
+                                self._restart(exact)
+                                return self._search(on_progress)
                             return successor, ""
                         next_level.append(successor)
-            if moves.has_dropped_too_much():
-                self._restart(Moves(self.bounds, moves.symmetric, keeps_obsolete=True))
+            if exact := moves.with_fewer_reductions(has_finding=False):
+                self._restart(exact)
                 return self._search(on_progress)
             level = next_level
             self.depth += bool(level)
