@@ -37,6 +37,7 @@ class Panes(NamedTuple):
     status_warnings: list[str]  # those of the status line
     seq: int
     now: float
+    ordered: tuple | None  # beside a message: the nodes that are down by now, and the faults
 
 
 class Facts:
@@ -338,7 +339,10 @@ def _stale_warnings(panes, facts):
 
 def _wrong_outage(panes, facts):
     warnings = " ".join(panes.status_warnings)
-    if facts.can_choose:
+    if panes.ordered not in (None, (facts.down, facts.rules)):  # the message is ahead of the trace
+        if re.search(r"No quorum\.|No leader\.|primary\.( |$)", panes.status.partition("  ")[2]):
+            yield "the status line joins a message with an earlier state"
+    elif facts.can_choose:
         if OUTAGE.search(panes.status):
             yield "the cluster can choose"
     elif not (OUTAGE.search(warnings) or OUTAGE_AS_CAUSE.search(warnings)):

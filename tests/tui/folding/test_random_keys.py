@@ -81,6 +81,8 @@ def screens(monkeypatch):
         show(main, timeline, *args)
         if not (main.is_fully_mounted and timeline.follows):
             return
+        cluster = main.app.cluster
+        down = set(filter(cluster.is_failed, cluster.nodes))
         panes = Panes(
             log=lines_of(main.ladder)[1:],
             gaps=lines_of(main.query_one(GapSummary)),
@@ -92,6 +94,7 @@ def screens(monkeypatch):
             status_warnings=warnings_of(main.query_one(StatusLine), MAX_MESSAGE_LINES),
             seq=timeline.seq,
             now=timeline.view.now,
+            ordered=(down, cluster.faults.rules) if main.status_message().text else None,
         )
         texts = attrgetter("log", "gaps", "status")
         is_new = not painted or texts(panes) != texts(painted[-1])
