@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import Batch, NoOp
+from paxos_engine.typed_text import typed_line
 from tests.why.trace_prefix import result_for_program
 
 NODE = r"\b[ACL]\d+\b"
@@ -95,7 +96,10 @@ def names_value(text: str, value) -> bool:
         return f"batch of {len(value.commands)}" in text
     if value.sequence == 0:
         return f"session of {value.client}" in text
-    return isinstance(value.value, bytes) or " ".join(value.value.split())[:30] in text
+    if isinstance(value.value, bytes):
+        return True
+    forms = (value.value, typed_line(value.value))  # the library's, and the console's
+    return any(" ".join(form.split())[:30] in text for form in forms)
 
 
 def names_values(text: str, values: Collection) -> bool:
