@@ -72,6 +72,8 @@ def test_the_pictures_are_those_of_the_tour_and_the_readme_and_are_small() -> No
 
 
 def test_no_picture_shows_a_shorter_wait_than_a_real_console() -> None:
-    pictures = [file.read_text(encoding="utf-8") for file in (DOCS / "pictures").iterdir()]
+    # In slow motion a real console, too, tells the wait so far, a millisecond for each flight.
+    files = [file for file in (DOCS / "pictures").iterdir() if file.name != "slow.svg"]
+    pictures = [file.read_text(encoding="utf-8") for file in files]
     waits = re.findall(r"(?:>|wait |waited |after )([\d.]+) ms", "".join(pictures))
     assert min(map(float, waits)) >= MIN_WAIT_MS
