@@ -210,11 +210,15 @@ def test_a_dict_whose_order_is_never_read_makes_no_more_states_than_a_set(tmp_pa
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("weights", ["dict()", "defaultdict(int)", "Counter()"])
+@pytest.mark.parametrize(
+    "weights", ["dict()", "defaultdict(int)", "Counter()", "OrderedDict()", "self.Weights()"]
+)
 def test_a_leader_with_the_same_entry_for_each_acceptor_is_searched(weights, tmp_path):
     body = f"""
+        class Weights(dict):
+            pass
         def __init__(self, *arguments, **options):
-            from collections import Counter, defaultdict
+            from collections import Counter, OrderedDict, defaultdict
             super().__init__(*arguments, **options)
             self.weights = {weights}
             self.weights.update(dict.fromkeys(self.quorums.acceptors, 1))
