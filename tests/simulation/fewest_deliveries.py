@@ -33,7 +33,7 @@ class AllMoves(Moves):
     """The turns of the real search, those included that others lead to by silent steps."""
 
     def _without_subsumed(
-        self, steps: RoleSteps, outcomes: Outcomes, inputs: list[SearchInput]
+        self, steps: RoleSteps, outcomes: Outcomes, inputs: list[Deliver]
     ) -> list[NodeState]:
         return list(outcomes)  # one of them may be had for fewer deliveries than by way of another
 
