@@ -1,0 +1,44 @@
+"""The exhaustive search merges acceptors only if a variant's leaders treat them alike."""
+
+import pytest
+
+from paxos_engine.scenarios.variant_file import load_variant
+from paxos_engine.simulation.exhaustive.counterexample import check_entries, play_path
+from paxos_engine.simulation.exhaustive.moves import Bounds
+from paxos_engine.simulation.exhaustive.search import Search
+from tests.variant_files import write_variant
+
+IGNORES_ONE = """
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.weights = dict.fromkeys(self.quorums.acceptors, 1)
+    def value_to_propose(self, own):
+        heard = [promise for name, promise in self.promises.items() if name != {ignored}]
+        reports = [promise.report for promise in heard if promise.report]
+        return max(reports, key=lambda report: report.number).value if reports else own
+"""
+
+
+def search(folder, body, **bounds):
+    rules = load_variant(write_variant(folder, "leader_protocol", body)).classes
+    return Search(Bounds(rounds=1, rules=rules, **bounds)).run()
+
+
+@pytest.mark.quick_one_in(4)
+@pytest.mark.parametrize("ignored", ["'A1'", "'A2'", "'A3'", "next(iter(self.weights))"])
+def test_a_leader_that_ignores_one_acceptors_report_is_unsafe_whichever_it_is(ignored, tmp_path):
+    found = search(tmp_path, IGNORES_ONE.format(ignored=ignored))
+    assert found.verdict == "violated"
+    assert check_entries(play_path(found.path).entries).violation
+
+
+@pytest.mark.slow
+def test_a_leader_that_favours_an_acceptor_without_harm_is_safe(tmp_path):
+    found = search(tmp_path, IGNORES_ONE.format(ignored="'A1'"), phase1=3, phase2=2)
+    assert found.verdict == "safe"
+
+
+def test_acceptors_stay_merged_for_a_leader_that_treats_them_alike(tmp_path):
+    found = search(tmp_path, IGNORES_ONE.format(ignored="None"), acceptors=2)
+    assert found.verdict == "safe"
+    assert found.states == Search(Bounds(acceptors=2, rounds=1)).run().states
