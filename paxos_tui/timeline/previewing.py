@@ -252,6 +252,8 @@ class PreviewingTimeline(RecordedTimeline):
         """Return whether the file surely lacks a jump's target. `goal` is the nearest entry."""
         if jump.key == math.inf or (goal and bisector.key(goal) >= jump.key):
             return False
+        if jump.bisector is by_time:  # a time after the last event leads to that event
+            return False
         if jump.bisector is by_instance:  # instances are not named in order
             return not (yield from search_instance(self._file, int(jump.key)))
         while goal and self._count_lines():

@@ -139,15 +139,23 @@ def test_a_missing_target_leaves_the_preview(path) -> None:
 
 
 @pytest.mark.parametrize("suffix", [".jsonl", ".zst"])
-@pytest.mark.parametrize("move", ["go_to_event", "go_to_time", "go_to_instance"])
+@pytest.mark.parametrize("move", ["go_to_event", "go_to_instance"])
 def test_a_target_past_the_end_is_refused_unread(move, suffix, entries, tmp_path) -> None:
     path = save(tmp_path / f"run{suffix}", entries)
     highest = max(filter(None, map(instance_of, entries)))
-    last = {"go_to_event": entries[-1].seq, "go_to_time": entries[-1].t - 1e-5}.get(move, highest)
+    last = entries[-1].seq if move == "go_to_event" else highest
     timeline = jumped(path, move, last + 1)
     assert timeline.pop_missed_target()
     assert (timeline.seq, timeline.indexed_count) == (0, 0)
     assert not jumped(path, move, last).pop_missed_target()
+
+
+@pytest.mark.parametrize("excess", [0.0004, pytest.param(100, marks=pytest.mark.slow)])
+def test_a_time_past_the_end_leads_there_as_without_a_preview(excess, entries, path) -> None:
+    move = ("go_to_time", entries[-1].t + excess)  # the screen may round the last time up
+    timeline = jumped(path, *move)
+    assert (timeline.seq, timeline.indexed_count) == (entries[-1].seq, 0)
+    assert ending(timeline) == ending(jumped(path, *move, kind=RecordedTimeline))
 
 
 def test_an_instance_that_is_named_but_never_proposed_is_found(entries, tmp_path) -> None:
