@@ -22,9 +22,9 @@ async def slow_console(**config):
         yield console
 
 
-def recorded_round(cut=None):
+def recorded_round(cut=None, **config):
     """Return the entries of a run at full speed that has `ROUND`, perhaps with a link cut."""
-    cluster = new_cluster(ClusterConfig())
+    cluster = new_cluster(ClusterConfig(**config))
     reader = cluster.trace.reader(limit=100_000)
     with cluster:
         cluster.submit("set a 0").result()

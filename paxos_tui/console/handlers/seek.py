@@ -128,7 +128,8 @@ class SeekHandler(Handler):
 
     def forward(self) -> None:
         """Go one event forward. Stopped or paused slow motion goes on to the next arrival."""
-        if self.timeline.is_still and not self._is_played_out:
+        has_arrivals = self.timeline.view.tells_messages  # or else it would never stop
+        if self.timeline.is_still and has_arrivals and not self._is_played_out:
             self.play()
             self.slow_motion.stop_after_next_arrival()
         elif not self.slow_motion.is_going_to_arrival:
@@ -184,7 +185,8 @@ class SeekHandler(Handler):
         if self.timeline.follows and self.timeline.is_live:
             self.slow_motion.change_speed(steps)
             return
-        self.timeline.player.change_speed(steps, may_slow=not self.timeline.takes_moves)
+        may_slow = self.timeline.view.tells_messages and not self.timeline.takes_moves
+        self.timeline.player.change_speed(steps, may_slow=may_slow)
         text = self._describe_playback()
         self.dialogs.show_status(text, until=lambda: self._describe_playback() != text)
         self._seek_and_paint(WORK_SECONDS)

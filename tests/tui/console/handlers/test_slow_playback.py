@@ -210,6 +210,25 @@ async def test_without_slow_motion_the_full_stop_goes_by_one_event():
         assert console.position == 2
 
 
+async def test_a_recording_without_messages_has_no_slow_motion_to_run_away_in():
+    async with open_run(recorded_round(trace_level="protocol")) as console:
+        await console.press(*SLOW, "full_stop", "full_stop")
+        assert console.position == 2
+        await console.press("minus")
+        assert console.last_message() == "Paused. Space will play at 0.1x speed."
+
+
+async def test_the_full_stop_waits_for_no_arrival_in_a_cluster_that_traces_none():
+    async with slow_console(trace_level="protocol") as console:
+        await console.press("space", "full_stop")
+        assert "STOPPED" in console.top()
+        await console.press("comma", "comma")
+        position = console.position
+        await console.press("full_stop")
+        assert console.position == position + 1
+        assert not console.app.timeline.player.playing
+
+
 @pytest.mark.slow
 async def test_a_fault_in_mid_flight_is_played_in_mid_flight():
     async with slow_console() as console:
