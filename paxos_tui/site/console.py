@@ -177,9 +177,15 @@ class SiteApp(VisitorApp):
     def proceed_in_guide(self) -> None:
         """Do what the guide's button says."""
         if self._guide is not None and self._guide.proceed(self.viewer.home.latest):
-            had_changed = self.viewer.has_changed_cluster
             self.action_do("nodes.toggle_primary")
-            self.viewer.has_changed_cluster = had_changed  # the guide's step is nobody's work
+
+    def action_do(self, name: str, *args: int | str) -> None:
+        """Perform an action. The one that the guide asks for does not count as a visitor's work."""
+        is_asked_for = self._guide is not None and self._guide.asks_for_failure
+        had_changed = self.viewer.has_changed_cluster
+        super().action_do(name, *args)
+        if is_asked_for and name == "nodes.toggle_primary":
+            self.viewer.has_changed_cluster = had_changed
 
     def report_log(self) -> None:
         """Send the message log as text. That takes too long for every frame, so the page asks."""

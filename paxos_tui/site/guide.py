@@ -46,13 +46,17 @@ class Guide:
         self._last_before_failure: int | None = None  # the highest instance that was proposed
         self._ending: GuideLine | None = None
 
+    @property
+    def asks_for_failure(self) -> bool:
+        """Whether the visitor's next step is to fail the primary."""
+        return self._has_read_first_step and self._last_before_failure is None
+
     def proceed(self, view: ClusterView) -> bool:
         """Take a click on the button; return whether it asks to fail the primary."""
         self._observe(view)
-        if not self._has_read_first_step:
-            self._has_read_first_step = True
-            return False
-        return self._last_before_failure is None
+        was_asking = self.asks_for_failure
+        self._has_read_first_step = True
+        return was_asking
 
     def line(self, view: ClusterView, *, has_load: bool) -> GuideLine:
         """Return the line for the present state of the cluster. Call it in every frame."""
