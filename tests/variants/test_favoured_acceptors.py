@@ -18,27 +18,53 @@ IGNORES_ONE = """
         return max(reports, key=lambda report: report.number).value if reports else own
 """
 
+HAS_A_SERIAL_NUMBER = """
+    from itertools import count
+    serials = count()
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.serial = next(self.serials)
+"""
 
-def search(folder, body, **bounds):
-    rules = load_variant(write_variant(folder, "leader_protocol", body)).classes
-    return Search(Bounds(rounds=1, rules=rules, **bounds)).run()
+NOTES_A1_BESIDE_A_SERIAL_NUMBER = f"""{HAS_A_SERIAL_NUMBER}
+    def value_to_propose(self, own):
+        self.has_heard_the_first = "A1" in self.promises
+        return super().value_to_propose(own)
+"""
+
+
+def new_search(folder, body, field="leader_protocol", **bounds):
+    rules = load_variant(write_variant(folder, field, body)).classes
+    return Search(Bounds(rounds=1, rules=rules, **bounds))
 
 
 @pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("ignored", ["'A1'", "'A2'", "'A3'", "next(iter(self.weights))"])
 def test_a_leader_that_ignores_one_acceptors_report_is_unsafe_whichever_it_is(ignored, tmp_path):
-    found = search(tmp_path, IGNORES_ONE.format(ignored=ignored))
+    found = new_search(tmp_path, IGNORES_ONE.format(ignored=ignored)).run()
     assert found.verdict == "violated"
     assert check_entries(play_path(found.path).entries).violation
 
 
 @pytest.mark.slow
 def test_a_leader_that_favours_an_acceptor_without_harm_is_safe(tmp_path):
-    found = search(tmp_path, IGNORES_ONE.format(ignored="'A1'"), phase1=3, phase2=2)
+    found = new_search(tmp_path, IGNORES_ONE.format(ignored="'A1'"), phase1=3, phase2=2).run()
     assert found.verdict == "safe"
 
 
 def test_acceptors_stay_merged_for_a_leader_that_treats_them_alike(tmp_path):
-    found = search(tmp_path, IGNORES_ONE.format(ignored="None"), acceptors=2)
+    found = new_search(tmp_path, IGNORES_ONE.format(ignored="None"), acceptors=2).run()
     assert found.verdict == "safe"
     assert found.states == Search(Bounds(acceptors=2, rounds=1)).run().states
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("body", "is_merged"),
+    [(HAS_A_SERIAL_NUMBER, True), (NOTES_A1_BESIDE_A_SERIAL_NUMBER, False)],
+    ids=["only a label", "and a favourite"],
+)
+def test_a_label_is_not_taken_for_a_favourite_and_hides_none(body, is_merged, tmp_path):
+    search = new_search(tmp_path, body, acceptors=2, phase1=1, phase2=2)
+    assert search.run().verdict == "safe"
+    assert search.moves.symmetric == is_merged

@@ -361,3 +361,13 @@ def test_nodes_that_were_never_copied_play_the_same_from_any_origin(enter, tmp_p
     lab.undo()
     lab.redo()
     assert lab.entries == fresh.entries
+
+
+def test_timers_that_differ_on_two_ways_to_a_state_are_not_taken_for_a_wrong_copy(tmp_path):
+    body = """
+        def __init__(self, *arguments, **options):
+            super().__init__(*arguments, **options)
+            self.margin = 0
+    """
+    rules = load_variant(write_variant(tmp_path, "leader_protocol", body)).classes
+    assert Search(Bounds(2, rounds=1, rules=rules, phase1=1, phase2=2)).run().verdict == "safe"
