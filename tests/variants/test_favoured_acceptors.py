@@ -18,6 +18,16 @@ IGNORES_ONE = """
         return max(reports, key=lambda report: report.number).value if reports else own
 """
 
+FOLLOWS_A_LATE_PROMISE = """
+    def _on_promise(self, envelope, promise, now, effects):
+        from paxos_engine.roles.messages import Accept
+        is_late = self._phase_one is None and promise.number == self.number
+        if is_late and envelope.sender == "A3" and promise.reported:
+            for acceptor in self.quorums.acceptors:
+                effects.send(acceptor, Accept(self.number, 1, promise.reported[0].value, 0))
+        super()._on_promise(envelope, promise, now, effects)
+"""
+
 HAS_A_SERIAL_NUMBER = """
     from itertools import count
     serials = count()
@@ -56,6 +66,13 @@ def test_acceptors_stay_merged_for_a_leader_that_treats_them_alike(tmp_path):
     found = new_search(tmp_path, IGNORES_ONE.format(ignored="None"), acceptors=2).run()
     assert found.verdict == "safe"
     assert found.states == Search(Bounds(acceptors=2, rounds=1)).run().states
+
+
+@pytest.mark.slow
+def test_a_late_promise_is_searched_even_if_only_that_of_the_last_acceptor_has_an_effect(tmp_path):
+    found = new_search(tmp_path, FOLLOWS_A_LATE_PROMISE, "leader").run()
+    assert found.verdict == "violated"
+    assert check_entries(play_path(found.path).entries).violation
 
 
 @pytest.mark.slow
