@@ -21,7 +21,7 @@ from typing import Final, TextIO
 
 from paxos_engine.distributed.log_format import LogFormatter
 from paxos_engine.distributed.supervisor.launcher import INHERITED, NodeOutput
-from paxos_engine.raw_output import LossyOutput
+from paxos_engine.system.raw_output import LossyOutput
 from paxos_engine.trace.wording import counted
 from paxos_tui.signals import handle_signals
 

@@ -6,7 +6,7 @@ from importlib.resources.abc import Traversable
 from pathlib import Path, PurePath
 from typing import Final
 
-from paxos_engine.system_files import is_system_file
+from paxos_engine.system.system_files import is_system_file
 
 SECTIONS: Final = {"guide": "Guide", "reference": "Reference", "": "Figures, and for contributors"}
 """The headings of the list of pages, by folder."""

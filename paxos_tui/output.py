@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator
 from typing import Any, Final, TextIO
 
-from paxos_engine.raw_output import BlockingOutput, LossyOutput
+from paxos_engine.system.raw_output import BlockingOutput, LossyOutput
 
 EXIT_WRITE_ERROR: Final = 2
 """The exit code when writing to standard output fails."""

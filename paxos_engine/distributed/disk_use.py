@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from paxos_engine.storage.wal import PREALLOCATE_BYTES, log_files, temp_files
-from paxos_engine.system_files import without_system_files
+from paxos_engine.system.system_files import without_system_files
 
 
 class DiskUse(NamedTuple):

@@ -14,10 +14,10 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.distributed.address import Address, parse_listen_host
-from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import SystemDevice, write_atomically
-from paxos_engine.tomlfile import read_text_file
+from paxos_engine.system.private_files import SHARED_FILE_MODE
+from paxos_engine.system.tomlfile import read_text_file
 
 LISTEN_DIR: Final = "listen"
 """Has a file for each node: its address in the cluster file, a space, and its `--listen`."""

@@ -19,7 +19,7 @@ from paxos_engine.distributed.remains import read_remains
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.wal import next_log_file
-from paxos_engine.system_files import without_system_files
+from paxos_engine.system.system_files import without_system_files
 
 MIN_READ_SECONDS: Final = 0.1
 """What a read gets after another disk has used up the time."""

@@ -5,7 +5,7 @@ import io
 import logging
 from typing import TextIO
 
-from paxos_engine.raw_output import LossyOutput
+from paxos_engine.system.raw_output import LossyOutput
 
 
 def printable(text: str) -> str:

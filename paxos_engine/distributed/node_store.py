@@ -16,7 +16,6 @@ import msgspec
 from paxos_engine.distributed.disk_ids import DISK_ID_BYTES, KnownDisk, known_disk
 from paxos_engine.distributed.extent import Extent, extent_of
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, describe_difference
-from paxos_engine.private_files import FOLDER_MODE
 from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
 from paxos_engine.roles.new_disks.rejoin import first_record
@@ -38,7 +37,8 @@ from paxos_engine.storage.saved_memory import newest_saved_file
 from paxos_engine.storage.tightening import tighten_own_files
 from paxos_engine.storage.wal import DurableDisk, log_files, unpack_records
 from paxos_engine.storage.wal_format import read_log
-from paxos_engine.system_files import without_system_files
+from paxos_engine.system.private_files import FOLDER_MODE
+from paxos_engine.system.system_files import without_system_files
 
 INCARNATION_STRIDE: Final = 1_000_001
 """A node that has lost its count of starts continues at a multiple of this, above any it had.

@@ -15,7 +15,7 @@ from paxos_engine.distributed.listen_files import LISTEN_DIR
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from paxos_engine.storage import manifest
 from paxos_engine.storage.anchored_path import AnchoredPath
-from paxos_engine.system_files import is_system_file
+from paxos_engine.system.system_files import is_system_file
 
 CLUSTER_PARTS: Final = (
     CLUSTER_FILE, KEY_FILE, "data", "state", "events", "lock", LISTEN_DIR,

@@ -15,7 +15,7 @@ from paxos_engine.storage.record_codec import unpack
 from paxos_engine.storage.wal import SEAL
 from paxos_engine.storage.wal_format import read_log
 from paxos_engine.storage.wal_salvage import SalvagedLog, salvage_log
-from paxos_engine.system_files import without_system_files
+from paxos_engine.system.system_files import without_system_files
 from paxos_engine.trace.wording import counted
 
 _SECTOR_BYTES: Final = 4096

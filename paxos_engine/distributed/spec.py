@@ -33,7 +33,7 @@ from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine, error_text
 from paxos_engine.runtime.config import MAX_NODES, ClusterConfig, ConfigError
 from paxos_engine.runtime.machine_check import MachineFactory
-from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
+from paxos_engine.system.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 CLUSTER_FILE: Final = "cluster.toml"
 MAX_FILE_BYTES: Final = 64 << 10

@@ -11,7 +11,7 @@ from types import FunctionType
 from typing import Any, NamedTuple
 
 from paxos_engine.grader.modules import UserModules
-from paxos_engine.user_objects import ObjectCodec
+from paxos_engine.user_code.user_objects import ObjectCodec
 
 type Entry = tuple[Callable[..., Any], Hashable, Any]
 """A function, its arguments and its result. It is a plain tuple, since a node's state holds it."""

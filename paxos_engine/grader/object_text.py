@@ -11,8 +11,8 @@ from typing import Any, Final
 from paxos_engine.grader.interface import Misuse, with_hint
 from paxos_engine.grader.modules import MODULE_NAME
 from paxos_engine.grader.steps import is_field_name
-from paxos_engine.user_files import is_users_file
-from paxos_engine.user_objects import attributes, is_frozen
+from paxos_engine.user_code.user_files import is_users_file
+from paxos_engine.user_code.user_objects import attributes, is_frozen
 
 MAX_TEXT: Final = 500
 """The characters that are kept of an error, an attribute, or the output of one call."""

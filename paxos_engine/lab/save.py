@@ -11,12 +11,10 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from paxos_engine.file_sync import sync_if_supported
 from paxos_engine.journal.recorded import RecordedPast, recording_of
 from paxos_engine.journal.replay import Hole
 from paxos_engine.lab.moves import actions_of
 from paxos_engine.lab.narration import describe_move
-from paxos_engine.private_files import tighten
 from paxos_engine.progress import CHUNK, Progress
 from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Scenario, Setup
@@ -25,7 +23,9 @@ from paxos_engine.scenarios.parser import ScenarioError, parse_scenario, read_sc
 from paxos_engine.scenarios.runner import scenario_files, source_origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.simulation.cut import LabError
-from paxos_engine.tomlfile import parse_toml, read_text_file
+from paxos_engine.system.file_sync import sync_if_supported
+from paxos_engine.system.private_files import tighten
+from paxos_engine.system.tomlfile import parse_toml, read_text_file
 from paxos_engine.trace.recording.overwriting import overwritten_input
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.recorder import RecorderError, TraceWriter

@@ -22,7 +22,7 @@ from paxos_engine.scenarios.patterns import (
     split,
 )
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
-from paxos_engine.tomlfile import suggestion
+from paxos_engine.system.tomlfile import suggestion
 from paxos_engine.typed_text import parse_value
 
 

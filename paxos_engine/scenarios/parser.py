@@ -45,7 +45,7 @@ from paxos_engine.scenarios.patterns import (
 )
 from paxos_engine.scenarios.tables import TomlTable
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
-from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
+from paxos_engine.system.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 MAX_NODES: Final = {"acceptors": 9, "leaders": 9, "clients": 9}
 """How many nodes of a kind a scenario may have."""

@@ -28,7 +28,7 @@ from paxos_engine.roles.messages import (
     Promise,
 )
 from paxos_engine.roles.values import Batch, Command, ProposalNumber
-from paxos_engine.tomlfile import suggestion
+from paxos_engine.system.tomlfile import suggestion
 from paxos_engine.why.evidence import in_range
 
 NODE: Final = re.compile(r"[ALC][1-9]\d?")

@@ -8,7 +8,7 @@ from typing import Final
 
 from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.parser import parse_scenario
-from paxos_engine.system_files import is_system_file
+from paxos_engine.system.system_files import is_system_file
 
 SUFFIX: Final = ".toml"
 

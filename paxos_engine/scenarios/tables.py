@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from paxos_engine.scenarios.lines import KeyPath, LineIndex
-from paxos_engine.tomlfile import suggestion
+from paxos_engine.system.tomlfile import suggestion
 
 
 class TomlTable:

@@ -13,8 +13,8 @@ from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
 
-from paxos_engine.private_files import FILE_MODE
 from paxos_engine.storage.disk import InUse, MissingLog, StorageError
+from paxos_engine.system.private_files import FILE_MODE
 
 UNSUPPORTED: Final = frozenset({errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL})
 """The errno values of a file system that does not support `F_FULLFSYNC`."""

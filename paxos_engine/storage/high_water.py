@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Final
 from zlib import crc32
 
-from paxos_engine.private_files import FILE_MODE
 from paxos_engine.storage.anchored_path import AnchoredPath
+from paxos_engine.system.private_files import FILE_MODE
 
 NAME: Final = "reached"
 

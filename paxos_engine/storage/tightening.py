@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.private_files import tighten
+from paxos_engine.system.private_files import tighten
 
 _OWN_FILE: Final = re.compile(
     r"((before-disk-\d+|saved-\d+|outdated)\.)*"

@@ -7,7 +7,6 @@ from pathlib import PurePath
 from types import CodeType, FunctionType
 from typing import Final, NamedTuple
 
-from paxos_engine.line_tracer import LineTracer
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.leader import PaxosLeader
@@ -20,6 +19,7 @@ from paxos_engine.simulation.exhaustive.search import MAX_ACCEPTORS
 from paxos_engine.simulation.exhaustive.steps import RoleSteps
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.wording import counted, listed
+from paxos_engine.user_code.line_tracer import LineTracer
 from paxos_engine.variants.effect import Effect
 
 _ONE_INSTANCE_CLASSES: Final = (RIGHT.acceptor_protocol, RIGHT.leader_protocol)

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 import click
 
-from paxos_engine.private_files import write_private
+from paxos_engine.system.private_files import write_private
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import UserPath, refuse_overwriting

@@ -13,8 +13,8 @@ from typing import Final
 
 from platformdirs import user_config_path
 
-from paxos_engine.file_sync import sync_if_supported
-from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
+from paxos_engine.system.file_sync import sync_if_supported
+from paxos_engine.system.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 from paxos_tui.console.keymap import Keymap
 
 FILE_NAME: Final = "settings.toml"

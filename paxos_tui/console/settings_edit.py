@@ -5,7 +5,7 @@ from tomlkit import TOMLDocument
 from tomlkit.exceptions import TOMLKitError
 from tomlkit.items import Comment, Whitespace
 
-from paxos_engine.tomlfile import TomlError
+from paxos_engine.system.tomlfile import TomlError
 
 
 def with_theme(text: str, theme: str) -> str:

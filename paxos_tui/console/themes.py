@@ -14,8 +14,8 @@ from typing import Any, Final
 from textual.color import Color, ColorParseError
 from textual.theme import Theme
 
-from paxos_engine.system_files import is_system_file
-from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
+from paxos_engine.system.system_files import is_system_file
+from paxos_engine.system.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 DEFAULT_VARIABLES: Final = {
     "state-chosen": "#5fd787",

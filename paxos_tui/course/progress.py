@@ -21,10 +21,10 @@ from urllib.parse import unquote
 import msgspec
 from platformdirs import user_state_path
 
-from paxos_engine.file_sync import sync_if_supported
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
-from paxos_engine.tomlfile import read_text_file
+from paxos_engine.system.file_sync import sync_if_supported
+from paxos_engine.system.tomlfile import read_text_file
 
 type Status = Literal["new", "watched", "solved"]
 """A lesson is "watched" if the program played its solution."""

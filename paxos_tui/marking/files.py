@@ -18,7 +18,7 @@ from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from paxos_engine.system_files import is_system_file
+from paxos_engine.system.system_files import is_system_file
 
 try:
     from lzma import LZMAError

@@ -7,7 +7,7 @@ from typing import Final
 from urllib.parse import quote
 
 from paxos_engine.lab import Lab, LabError
-from paxos_engine.tomlfile import MAX_FILE_BYTES
+from paxos_engine.system.tomlfile import MAX_FILE_BYTES
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.timeline.lab import as_lab
 from paxos_tui.timeline.timeline import Timeline

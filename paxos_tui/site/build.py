@@ -19,7 +19,7 @@ from typing import Final
 from paxos_engine.grader.source import MAX_FILE_BYTES, skeleton
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.scenarios.parser import read_scenario
-from paxos_engine.system_files import is_system_file
+from paxos_engine.system.system_files import is_system_file
 from paxos_tui.site import parts
 from paxos_tui.site.identity import site_id
 from paxos_tui.site.manual import MANUAL_FOLDER, write_manual

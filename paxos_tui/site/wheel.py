@@ -10,7 +10,7 @@ from importlib import metadata
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.system_files import is_system_file
+from paxos_engine.system.system_files import is_system_file
 
 PACKAGE: Final = Path(__file__).parents[1]
 

@@ -15,8 +15,8 @@ import msgspec
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
-from paxos_engine.private_files import FOLDER_MODE, open_private
-from paxos_engine.tomlfile import read_text_file
+from paxos_engine.system.private_files import FOLDER_MODE, open_private
+from paxos_engine.system.tomlfile import read_text_file
 from paxos_tui.course.progress import Status, course_key, lesson_fingerprint
 from paxos_tui.prose import readable
 from paxos_tui.web.limits import MAX_NAME_LENGTH, MAX_NAMES

@@ -11,7 +11,7 @@ import pytest
 
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab.choices import move_for
-from paxos_engine.tomlfile import MAX_FILE_BYTES
+from paxos_engine.system.tomlfile import MAX_FILE_BYTES
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.site import addresses
 from paxos_tui.site.addresses import address_of, linked_lab

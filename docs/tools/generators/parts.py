@@ -74,6 +74,11 @@ PARTS: Final = (
         "The commands, and their reports.",
         _tui("commands"),
     ),
+    Part(
+        "helpers",
+        "Files and the operating system, and running and copying a user's code.",
+        _engine("system", "user_code"),
+    ),
 )
 
 
@@ -86,7 +91,7 @@ def overview() -> str:
     core_lines = sum(_count_lines(part.folders) for part in CORE)
     one_in = round(_count_lines((ENGINE, TUI)) / core_lines)
     sentence = f"""The first two parts are the core, and have about one in {one_in} lines of the
-        source. They use the trace, but import nothing from any later part."""
+        source. They use the trace and the helpers, and import no other part."""
     header = ("part", "what it is for", "folders", "lines of Python")
     return f"{table(header, rows)}\n\n{paragraph(sentence)}"
 

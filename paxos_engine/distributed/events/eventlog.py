@@ -21,10 +21,10 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent, decode_events, encode_events
-from paxos_engine.private_files import FOLDER_MODE, open_private, tighten
 from paxos_engine.roles.events import Crashed, Event, Sent, Skipped
 from paxos_engine.roles.messages import SnapshotChunk
 from paxos_engine.storage.anchored_path import AnchoredPath
+from paxos_engine.system.private_files import FOLDER_MODE, open_private, tighten
 from paxos_engine.trace.recording.json_codec import TraceFormatError
 
 DEFAULT_MAX_BYTES: Final = 16 * 1024 * 1024

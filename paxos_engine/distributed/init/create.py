@@ -13,11 +13,11 @@ from paxos_engine.distributed.keys import KEY_FILE, ClusterKey
 from paxos_engine.distributed.node_store import storage_errors
 from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, Options, check_count
-from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.roles.assembly.parameters import node_names
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
 from paxos_engine.storage.disk import StorageError
+from paxos_engine.system.private_files import SHARED_FILE_MODE
 
 LOOPBACK: Final = "127.0.0.1"
 DEFAULT_BASE_PORT: Final = 7400

@@ -18,7 +18,6 @@ from paxos_engine.distributed.node_store import NodeState, NodeStore, storage_er
 from paxos_engine.distributed.remains import Remains, read_remains
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, load_spec, read_small_file
 from paxos_engine.distributed.status import StatusPoller
-from paxos_engine.private_files import SHARED_FILE_MODE
 from paxos_engine.roles.effects import Record
 from paxos_engine.roles.new_disks.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import Quorums
@@ -37,6 +36,7 @@ from paxos_engine.storage.machine_record import KEY_VALUE_STORE, read_machine
 from paxos_engine.storage.manifest import RETIRED_NAME, Manifest, read_manifest, write_manifest
 from paxos_engine.storage.result_hash import ResultHash, ResultHashFile
 from paxos_engine.storage.tightening import tighten_own_files
+from paxos_engine.system.private_files import SHARED_FILE_MODE
 
 PROBE_SECONDS: Final = 2.0
 """How long to listen for old nodes that still run on other machines."""

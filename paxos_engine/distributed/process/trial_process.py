@@ -14,10 +14,10 @@ import msgspec
 from paxos_engine.distributed.log_format import printable
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.spec import parse_spec
-from paxos_engine.raw_output import ignore_write_errors
 from paxos_engine.roles.history.machine import error_text
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.disk import StorageError
+from paxos_engine.system.raw_output import ignore_write_errors
 
 TRIAL: Final = "trial"
 """What this process is launched as, in place of a node's name."""

@@ -13,8 +13,8 @@ from types import CellType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, Final
 
 from paxos_engine.roles.assembly.attributes import OWN_PACKAGES, is_frozen, is_ours, is_user_class
-from paxos_engine.user_files import ImportHook, is_installed
-from paxos_engine.user_objects import CachedFunction
+from paxos_engine.user_code.user_files import ImportHook, is_installed
+from paxos_engine.user_code.user_objects import CachedFunction
 
 _CODE: Final = (type, FunctionType, CachedFunction)
 _WRAPPERS: Final = (partial, classmethod, staticmethod, CachedFunction)

@@ -10,8 +10,14 @@ from typing import Any, Final
 
 from paxos_engine.roles.assembly.attributes import is_frozen, is_user_class
 from paxos_engine.roles.assembly.constants import is_constant
-from paxos_engine.user_files import is_users_file
-from paxos_engine.user_objects import ATOMS, CachedFunction, ObjectCodec, Reduced, attributes
+from paxos_engine.user_code.user_files import is_users_file
+from paxos_engine.user_code.user_objects import (
+    ATOMS,
+    CachedFunction,
+    ObjectCodec,
+    Reduced,
+    attributes,
+)
 
 _COPY_HOOKS: Final = {"__deepcopy__", "__reduce__", "__reduce_ex__", "__getstate__", "__setstate__"}
 

@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final
 
-from paxos_engine.private_files import FILE_MODE, tighten_open_file
+from paxos_engine.system.private_files import FILE_MODE, tighten_open_file
 
 DESCRIPTOR_PATHS: Final = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/")
 """Path prefixes of files that are already open, perhaps for appending; never replaced."""

@@ -6,7 +6,7 @@ import pytest
 
 from paxos_engine.lessons.catalog import BUILT_IN, _lesson_files
 from paxos_engine.scenarios import shipped
-from paxos_engine.system_files import is_system_file
+from paxos_engine.system.system_files import is_system_file
 from paxos_tui.console import themes
 from paxos_tui.manual_pages import _pages_in
 from paxos_tui.marking.files import Folder, visible_entries

@@ -13,7 +13,7 @@ from paxos_engine.checks.offline import judge_trace
 from paxos_engine.distributed.spec import load_spec
 from paxos_engine.lessons.catalog import read_course
 from paxos_engine.scenarios import ScenarioError, parse_scenario, perform, read_scenario
-from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file
+from paxos_engine.system.tomlfile import TomlError, parse_toml, read_text_file
 from paxos_tui.console.themes import ThemeError, load_theme
 
 READERS = [read_scenario, load_theme, load_spec]
@@ -75,7 +75,7 @@ def test_a_misspelt_key_gets_a_suggestion(
 
 
 def test_keys_are_counted_with_their_parts(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("paxos_engine.tomlfile.MAX_KEYS", 5)
+    monkeypatch.setattr("paxos_engine.system.tomlfile.MAX_KEYS", 5)
     text = "[[a.b]]\nc.d = [[1], [2]]\n[e]\n"
     assert parse_toml(text, "f")
     with pytest.raises(TomlError, match="f:4: there are more than 5 keys"):

@@ -3,7 +3,7 @@
 import errno
 import os
 
-from paxos_engine.private_files import open_private, tighten, write_private
+from paxos_engine.system.private_files import open_private, tighten, write_private
 from tests.file_modes import mode_of, usual_umask
 
 

@@ -8,7 +8,7 @@ import pytest
 
 PROGRAM = """
 import io, sys
-from paxos_engine.raw_output import ignore_write_errors
+from paxos_engine.system.raw_output import ignore_write_errors
 
 def attributes(it):
     return it.name, it.mode, it.errors, it.line_buffering, it.write_through, type(it.buffer)

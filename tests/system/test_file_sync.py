@@ -12,7 +12,7 @@ from paxos_tui.console import settings
 from paxos_tui.course import progress
 from tests.storage.syncs import SyncWatcher
 
-RECORDING = Path(__file__).parent / "released/1.3.1/trace.jsonl.gz"
+RECORDING = Path(__file__).parents[1] / "released/1.3.1/trace.jsonl.gz"
 
 SAVES = {
     "a branch": lambda path: Lab().save(path, overwrite=True),

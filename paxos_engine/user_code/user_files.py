@@ -9,7 +9,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Final
 
-_NOT_USERS: Final = (f"{Path(os.__file__).parent}/", f"{Path(__file__).parent}/")
+_NOT_USERS: Final = (f"{Path(os.__file__).parent}/", f"{Path(__file__).parents[1]}/")
 
 
 @cache

@@ -6,7 +6,7 @@ from contextlib import closing
 
 import pytest
 
-from paxos_engine.line_tracer import LineTracer
+from paxos_engine.user_code.line_tracer import LineTracer
 
 FILE = "traced.py"
 SOURCE = """\

@@ -1,0 +1,1 @@
+"""Helpers for files, streams and the operating system."""

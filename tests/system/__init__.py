@@ -1,0 +1,1 @@
+"""Tests of the helpers for files, streams and the operating system."""
