@@ -15,7 +15,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.assembly.clone import CopyRefused
-from paxos_engine.roles.assembly.config import Rules
+from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.rule_set import SOME_WRONG_RULE, RuleSet, is_variant_name
 from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import RoleFailure
@@ -103,10 +103,14 @@ class LabWorld(ScriptedWorld):
         self._decisions = self.checker.agreement.report_decisions()
         self._automatic: deque[Envelope] = deque()
         self._network: FaultPlan | None = None  # decides fates during `run-on`
-        super().__init__(SimulationPlan(0, cut.config, latency=(LATENCY, LATENCY)), sinks)
+        # `_begin` replaces these nodes. A variant's might take the place of others in a global.
+        stand_ins = replace(cut.config, rules=RIGHT)
+        super().__init__(SimulationPlan(0, stand_ins, latency=(LATENCY, LATENCY)), sinks)
 
     def _begin(self, command: str, **header: bool) -> None:
         cut = self._cut
+        self.plan = replace(self.plan, shape=cut.config)
+        self.cluster.shape = cut.config
         self.now = cut.now
         self.count = cut.seq
         self._held = list(cut.in_flight)

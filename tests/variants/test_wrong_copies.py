@@ -346,10 +346,10 @@ def from_recording(file):
     return Lab.from_recording("run.jsonl", at=500, wrong_rule=file)
 
 
-@pytest.mark.parametrize(
-    "enter",
-    [Lab, Lab.single, from_built_in_start, from_scenario, from_pinned_branch, from_recording],
-)
+ORIGINS = [Lab, Lab.single, from_built_in_start, from_scenario, from_pinned_branch, from_recording]
+
+
+@pytest.mark.parametrize("enter", ORIGINS)
 def test_nodes_that_were_never_copied_play_the_same_from_any_origin(enter, tmp_path):
     lab = enter(write_variant(tmp_path, "acceptor", KNOWS_IF_COPIED))
     lab.do("run-on 1")
@@ -371,3 +371,32 @@ def test_timers_that_differ_on_two_ways_to_a_state_are_not_taken_for_a_wrong_cop
     """
     rules = load_variant(write_variant(tmp_path, "leader_protocol", body)).classes
     assert Search(Bounds(2, rounds=1, rules=rules, phase1=1, phase2=2)).run().verdict == "safe"
+
+
+ENTERS_A_GLOBAL = """
+    made = []
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.made.append(self)
+"""
+
+
+@pytest.mark.parametrize(("field", "name"), [("acceptor", "A1"), ("leader", "L1")])
+@pytest.mark.parametrize("enter", ORIGINS)
+def test_a_confirming_replay_builds_no_node_after_those_that_it_plays(enter, field, name, tmp_path):
+    lab = enter(write_variant(tmp_path, field, ENTERS_A_GLOBAL))
+    lab.do("run-on 1")
+    role = played_uncopied(lab, lab.moves).role(name)
+    assert [node for node in role.made if node.name == name][-1] is role
+
+
+def test_a_confirming_replay_builds_no_node_for_a_snapshot_or_a_crashed_acceptor(
+    tmp_path, monkeypatch
+):
+    monkeypatch.setattr("paxos_engine.lab.playthrough.SNAPSHOT_SPACING", 1)
+    lab = Lab(write_variant(tmp_path, "acceptor", ENTERS_A_GLOBAL))
+    lab.do("crash A1", "recover A1", "deliver accept L1->A1")
+    made = lab.role("A1").made
+    made.clear()
+    played_uncopied(lab, lab.moves)
+    assert [node.name for node in made] == ["A1", "A2", "A3", "A1"]
