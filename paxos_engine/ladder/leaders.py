@@ -1,7 +1,9 @@
 """Adds the rows for what leaders do besides sending: elections, snapshots and gaps."""
 
 from itertools import islice
+from typing import Final
 
+from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.label_parts import format_nodes
 from paxos_engine.ladder.promises import ReceivedPromises
 from paxos_engine.ladder.rows import OWN_SNAPSHOT
@@ -9,8 +11,13 @@ from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.history.syncing_replica import MAX_HOLES_REPORTED
 from paxos_engine.roles.leading.election import Timing
+from paxos_engine.roles.messages import HeartbeatReply, Message, Nack
 from paxos_engine.trace.holes import HoleTracker
+from paxos_engine.trace.outbid_text import why_yielded
 from paxos_engine.trace.wording import counted
+
+MAX_OUTBIDS: Final = 256
+"""How many nacks and heartbeat replies with a higher promise are remembered."""
 
 
 class LeaderRows:
@@ -22,12 +29,16 @@ class LeaderRows:
         self._last_heartbeat: dict[str, tuple[float, str]] = {}  # node -> (time, sender)
         self._led: set[str] = set()  # leaders that have led
         self._holes = HoleTracker()
+        self._outbids: BoundedDict[str, Message] = BoundedDict(MAX_OUTBIDS)  # by message id
+        self._last_delivery: dict[str, ev.Delivered] = {}  # by receiver
 
     def copy_from(self, source: LeaderRows) -> None:
         """Take over the state of `source`."""
         self._last_heartbeat = source._last_heartbeat.copy()
         self._led = source._led.copy()
         self._holes = source._holes.copy()
+        self._outbids = source._outbids.copy()
+        self._last_delivery = source._last_delivery.copy()
 
     def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
         """Begin to follow the holes in the leaders' logs."""
@@ -82,9 +93,23 @@ class LeaderRows:
             short_why=f"with {len(quorum)} promises" if quorum else "",
         )
 
+    def on_sent(self, entry: ev.Entry, event: ev.Sent) -> None:
+        """Remember a message that tells a leader of a higher promise."""
+        body = event.body
+        if type(body) is Nack or (type(body) is HeartbeatReply and body.promised > body.number):
+            self._outbids.put(event.message, body)
+
+    def on_delivered(self, entry: ev.Entry, event: ev.Delivered) -> None:
+        """Remember the last message that a node received."""
+        self._last_delivery[entry.node] = event
+
     def on_yielded(self, entry: ev.Entry, event: ev.Yielded) -> None:
         """Add a row for a leader that gives way."""
-        why = "it heard a higher number" if event.heard_higher else event.reason
+        why = event.reason
+        if event.heard_higher:
+            why = "it heard a higher number"
+        elif last := self._last_delivery.get(entry.node):
+            why = why_yielded(event, last.from_, self._outbids.get(last.message))
         self._table.add_event_row(entry, "gives way", number=event.number, why=why)
 
     def on_fell_silent(self, entry: ev.Entry, event: ev.FellSilent) -> None:
@@ -146,6 +171,7 @@ class LeaderRows:
     def on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         """Assume that heartbeats and takeovers are among the missing events."""
         self._last_heartbeat.clear()
+        self._last_delivery.clear()
         self._holes.on_skipped(entry, event)
         self._table.is_single = bool(self._table.is_single)
         self._led.update(self._table.header.leaders if self._table.header else ())

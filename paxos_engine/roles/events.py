@@ -435,6 +435,11 @@ class Yielded(Event, frozen=True):
     reason: str
     heard_higher: bool = False  # whether the cause is a heartbeat under a higher number
 
+    @classmethod
+    def outbid(cls, promised: ProposalNumber, acceptor: str) -> Yielded:
+        """Return the event for a higher promise, which came in a nack or a heartbeat reply."""
+        return cls(promised, f"{acceptor} named it")
+
 
 class FellSilent(Event, frozen=True):
     """A primary hears too few acceptors, and stops announcing that it leads."""

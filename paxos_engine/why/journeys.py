@@ -113,6 +113,13 @@ class Journeys:
         """Return the events of the receiver while it handled a delivery."""
         return self._reactions.get(delivery.seq, ())
 
+    def cause_of(self, entry: ev.Entry) -> Journey | None:
+        """Return the message that a node was handling at an event, if the entries show it."""
+        for delivery in reversed(self.received_by(entry.node)):
+            if isinstance(delivery.event, ev.Delivered) and entry in self.reaction(delivery):
+                return self.find(delivery.event.message)
+        return None
+
 
 def message_of(entry: ev.Entry) -> str | None:
     """Return the id of the message that an entry sends or tells the fate of, if any."""

@@ -2,11 +2,14 @@
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from paxos_engine.ladder.faults import FAULT_MERGE_SECONDS
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.milestones import DOWN_OR_UP
+from paxos_engine.trace.outbid_text import why_yielded
 from paxos_engine.trace.value_text import as_typed
 from paxos_engine.trace.wording import listed
 from paxos_engine.why.evidence import Evidence
@@ -63,6 +66,8 @@ def _statement(evidence: Evidence, entry: ev.Entry) -> Reason:
             kind = "learns"
         case ev.BecamePrimary():
             kind = "finishes phase 1"
+        case ev.Yielded() if cause := evidence.journeys.cause_of(entry):
+            event = replace(event, reason=why_yielded(event, cause.sender, cause.body))
         case ev.Applied(command=command) if command is not None:
             kind = "applies"
             fields["value"] = command

@@ -1,4 +1,4 @@
-"""Derives kinds and fields from the sentences in recordings and event files of 0.3.0 and earlier.
+"""Derives kinds and fields from the sentences in the recordings and event files of old releases.
 
 No other code may parse an event's text. The patterns here match what was released, so they stay
 as they are when a message is reworded.

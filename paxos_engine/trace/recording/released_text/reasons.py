@@ -18,7 +18,7 @@ def disk_failure_in(defect: str) -> str:
 
 
 def translate(event: ev.Event) -> ev.Event:
-    """Set the fields that the text of an event implies."""
+    """Set the fields that the text of an event implies, and correct a text that may be false."""
     match event:
         case ev.Header(command=command) if command.startswith(("paxos-tui play ", "paxos-tui lab")):
             is_wrong = command.startswith("paxos-tui play ") and command.endswith(" --wrong")
@@ -27,6 +27,9 @@ def translate(event: ev.Event) -> ev.Event:
             return replace(event, redirected=True)
         case ev.Yielded(reason="a heartbeat of a higher number"):
             return replace(event, heard_higher=True)
+        case ev.Yielded(number, reason) if reason.endswith(" sent a nack"):
+            # Until 3.1.0, that was said of a heartbeat reply too.
+            return ev.Yielded.outbid(number, reason.removesuffix(" sent a nack"))
         case ev.Crashed(forgotten=forgotten, exit_reason="") if _PROCESS_LOST in forgotten:
             return replace(event, exit_reason=forgotten.partition(_PROCESS_LOST)[2][:-1])
         case ev.Crashed("power cut", forgotten) if forgotten.endswith("not yet on disk"):
