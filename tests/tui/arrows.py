@@ -58,6 +58,9 @@ class Arrows:
         self._delays = {}
         self._announced = Counter()
         self._first_seq = None
+        self._playback = None
+        self._played_from = 0  # the event at which that playback was first painted
+        self._painted_seq = 0  # and last
         self._faults = []
         refresh_changed = LadderPane.refresh_changed
 
@@ -158,12 +161,28 @@ class Arrows:
         return [it for it in young if it.seq <= timeline.seq and it.event.message not in met]
 
     def _in_playback(self, timeline):
-        """Return the messages for which the playback waits, or will."""
-        travelling = set(timeline.flights or ())
-        following = timeline.cursor.peek()
-        if following and timeline.cursor.slow_playback.holds_back(following.entry):
-            assert following.entry.event.message in travelling
-        return [self._sent[ident] for ident in travelling if ident in self._sent]
+        """Return the messages that have left in this playback, and are on their way."""
+        playback = timeline.cursor.slow_playback
+        if playback is not self._playback:
+            self._playback = playback
+            self._played_from = self._painted_seq = timeline.seq
+        if playback is None:
+            return []
+        played = [it for it in self._sent.values() if self._played_from < it.seq <= timeline.seq]
+        for sent in played:
+            is_new = sent.seq > self._painted_seq
+            assert not (is_new and self._is_delivered(sent, timeline.seq)), f"{sent} never flew"
+        self._painted_seq = timeline.seq
+        young = [it for it in played if timeline.view.now < it.t + FLIGHT]
+        return [it for it in young if not self._has_met_fate(it, timeline.seq)]
+
+    def _is_delivered(self, sent, seq):
+        end = self._ends.get(sent.event.message)
+        return end is not None and end.seq <= seq and isinstance(end.event, ev.Delivered)
+
+    def _has_met_fate(self, sent, seq):
+        fates = (self._ends.get(sent.event.message), self._delays.get(sent.event.message))
+        return any(fate and fate.seq <= seq for fate in fates)
 
 
 def _shows(line, sent, positions, head=None):
