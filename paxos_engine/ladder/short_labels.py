@@ -53,7 +53,7 @@ def short_labels(row: Row, acceptors: int, at: int, drawn: Container[str]) -> It
 def _round(row: Row, at: int, drawn: Container[str]) -> Iterator[Label]:
     content = list(content_parts(row, at))
     subject = [part for part in content if part.tone != "why"]
-    brief = _shortened(subject)
+    brief = shortened(subject)
     repeats_value = row.what == "accept" or row.again
     bare = [part for part in brief if not (repeats_value and part.tone == "value")]
     fates = _fates(row, at)
@@ -76,9 +76,9 @@ def _votes(row: Row, acceptors: int, at: int, drawn: Container[str]) -> Iterator
     until = min(at, row.last_seq)
     if any(not tally.until(until) for tally in row.tallies):
         return  # the full label says that the vote is not on disk
-    start = [LabelPart("accepted", "what"), *_shortened([instances_part(row)])]
+    start = [LabelPart("accepted", "what"), *shortened([instances_part(row)])]
     if chosen := row.chosen_until(until):
-        start += _shortened([chosen_part(row, chosen, until)])
+        start += shortened([chosen_part(row, chosen, until)])
     voters = list(voter_parts(row, acceptors, at))
     fates = _fates(row, at)
     yield [*start, *voters, *_phrase(fates)]
@@ -87,9 +87,9 @@ def _votes(row: Row, acceptors: int, at: int, drawn: Container[str]) -> Iterator
     elif chosen:
         if doubled_count(row, at):
             yield [*start, *voters, *_phrase(fates[:1])]
-            yield [*start, *_shortened(voters), *_phrase(fates[:1])]
+            yield [*start, *shortened(voters), *_phrase(fates[:1])]
         yield [*start, *voters]
-        yield [*start, *_shortened(voters)]
+        yield [*start, *shortened(voters)]
     elif fates:
         yield [*start, *_phrase(fates)]
         yield [*start, *_phrase(fates[:2])]
@@ -104,7 +104,7 @@ def _arrival(row: Row, at: int) -> Iterator[Label]:
     if row.kind == "prepare":
         start.append(LabelPart(str(row.number), "number"))
     elif row.instances:
-        start += _shortened([instances_part(row)])
+        start += shortened([instances_part(row)])
     if row.again:
         ways = ["arrives again", "duplicate", "twice"]
     elif row.kind in RESPONSE_KINDS:
@@ -146,5 +146,6 @@ def _phrase(fates: list[str]) -> Label:
     return [LabelPart(", ".join(fates), "wrong" if fates == ["lost"] else "why")]
 
 
-def _shortened(parts: Label) -> Label:
+def shortened(parts: Label) -> Label:
+    """Return the short form of each part, without those that are optional."""
     return [LabelPart(part.short or part.text, part.tone) for part in parts if part.short != ""]

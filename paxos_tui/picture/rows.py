@@ -8,6 +8,7 @@ from typing import Final
 
 from rich.cells import cell_len
 
+from paxos_engine.ladder.key_words import has_key_words, key_labels
 from paxos_engine.ladder.label_parts import (
     Brevity,
     LabelPart,
@@ -23,7 +24,7 @@ from paxos_engine.ladder.short_labels import short_labels
 from paxos_engine.roles.events import BecamePrimary, Suspected
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
+from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part, text_of
 from paxos_tui.picture.phrases import cut_phrase, ends_open
 from paxos_tui.picture.trouble import NO_TROUBLE, Trouble
 from paxos_tui.text import fit, visible
@@ -65,6 +66,7 @@ MIN_CUT_VALUE_WIDTH: Final = 3
 MIN_SENTENCE_WIDTH: Final = 20
 """At the end of a label, a value needs so many cells, and shorter words go whole or not at all."""
 
+_VALUE_KINDS: Final = ("accept", "accepted", "promise", "reply")
 _RANGE: Final = re.compile(r"^(#\d+)(?:,| to) #.*")
 
 
@@ -101,7 +103,19 @@ def draw(
     draw_time(canvas, row.t, columns)
     width = columns.width - columns.label_x - MARGIN
     label, _ = _wording(row, columns, acceptors, at, width)
-    return [*canvas.parts(), *fit_label(label, width, paint)]
+    return [*canvas.parts(), *_fit_with_key_words(row, label, width, paint)]
+
+
+def _fit_with_key_words(row: Row, label: list[LabelPart], width: int, paint: str) -> list[Part]:
+    """Fit a label as usual. If that loses a key word, the other words go, and last the ellipsis."""
+    usual = fit_label(label, width, paint)
+    if row.kind not in _VALUE_KINDS or has_key_words(text_of(usual), label):
+        return usual
+    for shorter in key_labels(label):
+        parts = fit_label(shorter, width, paint, is_cut=_cells(shorter) != width)
+        if has_key_words(text_of(parts), label):
+            return parts
+    return usual
 
 
 def quieter(parts: Iterable[Part]) -> list[Part]:

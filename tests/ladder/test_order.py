@@ -219,7 +219,7 @@ def test_a_leader_is_not_blamed_for_a_report_that_it_never_received():
 @pytest.mark.parametrize(
     ("name", "wrong", "expected"),
     [
-        ("S05", False, "promise Y beats X from A1, A3"),
+        ("S05", False, "reports #3 Y beats X (2 votes)"),
         ("S05", False, "╎   │✗──│✗──│───●"),  # no cross at the leader that is down
         ("S05", True, "WRONG: must be Y"),
         ("S02", False, "forwards c\n"),
