@@ -178,6 +178,8 @@ class PreviewingTimeline(RecordedTimeline):
     def work_once(self) -> bool:
         """Do a bit of a jump, of a seek, or of the reading behind a preview."""
         index = self.cursor.index
+        if not (self._is_preview or self.is_seeking):
+            self._file.content.kept_blocks.clear()
         if self._steps:
             try:
                 self._share = next(self._steps)

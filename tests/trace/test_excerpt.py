@@ -10,9 +10,10 @@ import pytest
 
 from paxos_engine import Entry, Header, TraceFile
 from paxos_engine.roles.events import FaultsChanged, Skipped, Synced
-from paxos_engine.trace.recording import excerpt, files
+from paxos_engine.trace.recording import chunks, excerpt, files, recorder
 from paxos_engine.trace.recording.excerpt import Entrance, Excerpt, by_seq, by_time
-from paxos_engine.trace.recording.recorder import TraceWriter
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.trace.recording.recorder import TraceWriter, write_trace
 
 PORTS = {"A1": 1, "L1": 2}
 HEADER = Header(("A1",), ("L1",), (1, 1), "multi", 0, {"seed": 0}, ports=PORTS)
@@ -59,6 +60,40 @@ def test_an_excerpt_has_the_fault_plan_and_all_later_entries(suffix, tmp_path) -
         assert skip.event == Skipped(seq, "not read yet", ("L1", "A1"))
         assert faults.event.plan == {"seed": (seq - 1) // PLAN_SPACING * PLAN_SPACING}
         assert rest == ENTRIES[seq:]
+
+
+@pytest.mark.parametrize("suffix", [".gz", ".zst"])
+def test_a_backlog_is_written_as_blocks_of_limited_size(suffix, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(recorder, "BLOCK_BYTES", 5_000)
+    write_trace(tmp_path / f"run{suffix}", ENTRIES)
+    file = TraceFile(tmp_path / f"run{suffix}")
+    assert list(files.file_lines(file.content, keeps=True)) == list(map(to_line, ENTRIES))
+    *full, last = file.content.kept_blocks.values()
+    assert len(full) > 10
+    assert all(5_000 <= block.size < 5_200 for block in full)
+    assert all(block.chunks[-1].data.endswith(b"\n") for block in (*full, last))
+
+
+@pytest.mark.parametrize("max_bytes", [1_000, 20_000])
+def test_only_the_newest_whole_blocks_are_kept(max_bytes, tmp_path, monkeypatch) -> None:
+    for module in (chunks, files):
+        monkeypatch.setattr(module, "MAX_KEPT_BYTES", max_bytes)
+    file = saved(tmp_path / "run.gz").content
+    for _ in range(2):
+        assert list(files.file_lines(file, keeps=True)) == list(map(to_line, ENTRIES))
+        kept = file.kept_blocks.values()
+        assert max_bytes - 5_000 < sum(block.size for block in kept) <= max_bytes
+        assert all(block.chunks[0].start is not None for block in kept)
+        file.kept_blocks.clear()
+
+
+def test_a_block_that_follows_the_kept_ones_later_is_read(tmp_path) -> None:
+    with closing(TraceWriter(tmp_path / "run.gz")) as writer:
+        writer.write(ENTRIES[:500])
+        file = TraceFile(tmp_path / "run.gz").content
+        assert len(list(files.file_lines(file, keeps=True))) == 500
+        writer.write(ENTRIES[500:])
+    assert list(files.file_lines(file)) == list(map(to_line, ENTRIES))
 
 
 def test_the_fault_plan_is_not_stated_before_the_file_is_counted(tmp_path) -> None:

@@ -1,6 +1,7 @@
 """Enters a recording in the middle, without reading what comes before.
 
 Counting the lines of a long file takes seconds, so a place is found by bisecting the file's bytes.
+The blocks around that place are read several times, so they are added to the file's `kept_blocks`.
 """
 
 import math
@@ -11,8 +12,9 @@ from itertools import accumulate, chain, dropwhile, islice, takewhile
 from typing import Final
 
 from paxos_engine.roles.events import Entry, Event, FaultsChanged, Proposed, Skipped
-from paxos_engine.trace.recording.files import DamagedFile, file_chunks, file_lines, lines_near
+from paxos_engine.trace.recording.files import DamagedFile, entry_point, file_chunks, file_lines
 from paxos_engine.trace.recording.json_codec import event_marker, to_line
+from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import EntryReader
 from paxos_engine.trace.recording.tracefile import Place, TraceFile, readable_entries
 from paxos_engine.trace.view.resync import NOT_READ
@@ -26,6 +28,11 @@ GROWTH: Final = 4
 _SEQ: Final = re.compile(rb'\{"seq": ?(\d{1,19})')
 
 type Key = Callable[[Entry], float]
+
+
+def _lines_from(file: PinnedFile, offset: int, *, keeps: bool) -> Iterator[bytes]:
+    """Return the lines after an `entry_point`, without the first, which may be a part of one."""
+    return islice(file_lines(file, offset, keeps=keeps), 1 if offset else 0, None)
 
 
 class Bisector:
@@ -43,15 +50,16 @@ class Bisector:
         self._marker = event_marker(kind) if kind else b""
 
     def offset_before(self, limit: float) -> int:
-        """Return a late byte offset whose next entry has a key below `limit`; 0 if none has."""
+        """Return a late `entry_point` whose next entry has a key below `limit`; 0 if none has."""
         low = 0
         high = self._file.size
         while high - low > PRECISION_BYTES:
             # Begin near the start, so that an early goal costs the same in a file of any length.
             middle = min((low + high) // 2, max(PRECISION_BYTES, GROWTH * low))
-            entry = next(self.entries(middle, high), None)
+            offset = entry_point(self._file, middle, high)
+            entry = next(self._entries(offset, high, keeps=False), None) if offset else None
             if entry is not None and self.key(entry) < limit:
-                low = middle
+                low = offset
             else:
                 high = middle
         return low
@@ -60,15 +68,16 @@ class Bisector:
         """Return the entry whose key reaches `limit`, or the last; None for the file's start."""
         entry = None
         if offset := self.offset_before(limit):
-            for entry in self.entries(offset):
+            for entry in self._entries(offset, math.inf, keeps=True):
                 if self.key(entry) >= limit:
                     break
         return entry
 
-    def entries(self, offset: int, end: float = math.inf) -> Iterator[Entry]:
+    def _entries(self, offset: int, end: float, *, keeps: bool) -> Iterator[Entry]:
         """Yield the entries with a key between two offsets. The index will report damage."""
         with suppress(DamagedFile, OSError):
-            lines = takewhile(lambda _: self._file.position <= end, lines_near(self._file, offset))
+            lines = _lines_from(self._file, offset, keeps=keeps)
+            lines = takewhile(lambda _: self._file.position <= end, lines)
             yield from readable_entries(line for line in lines if self._marker in line)
 
 
@@ -110,8 +119,7 @@ class Entrance:
 
     def lines(self) -> Iterator[bytes]:
         """Return the lines from here on. They raise what those of `file_lines` do."""
-        lines = lines_near(self._file, self._offset) if self._offset else file_lines(self._file)
-        return dropwhile(self._is_earlier, lines)
+        return dropwhile(self._is_earlier, _lines_from(self._file, self._offset, keeps=True))
 
     def count_fitting(self, max_lines: int, max_bytes: int) -> int:
         """Return how many of the next `max_lines` lines fit into `max_bytes`."""

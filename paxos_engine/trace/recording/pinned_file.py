@@ -11,6 +11,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import BinaryIO
 
+from paxos_engine.trace.recording.chunks import KeptBlocks
+
 
 def _spool(pipe: BinaryIO) -> int:
     """Copy a pipe to a nameless temporary file, and return its descriptor."""
@@ -48,6 +50,7 @@ class PinnedFile:
         position: how far the current pass of `file_chunks` has come, for progress bars.
         finished_bytes: the bytes of all its passes that have reached the end.
         has_failed: whether one of them has met an `OSError`, which the next may not meet.
+        kept_blocks: the compressed blocks that no pass has to unpack again.
 
     Raises:
         OSError: the file cannot be read.
@@ -58,6 +61,7 @@ class PinnedFile:
         self.position = 0
         self.finished_bytes = 0
         self.has_failed = False
+        self.kept_blocks = KeptBlocks()
         if isinstance(path, PinnedFile):
             self._descriptor: int = os.dup(path.fileno())
             self._last_stat: os.stat_result = path.stat()

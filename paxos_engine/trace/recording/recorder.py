@@ -22,6 +22,9 @@ POLL_SECONDS: Final = 0.05
 CHUNK: Final = 2_000
 """Maximum entries per write; small enough to keep `backlog` nearly accurate."""
 
+BLOCK_BYTES: Final = 2 << 20
+"""A block ends with the line that makes it this long, because readers enter only between blocks."""
+
 
 class RecorderError(OSError):
     """The recording cannot be written; the text names the file and the reason."""
@@ -52,6 +55,17 @@ def refuse_other_file(path: Path) -> None:
         )
 
 
+def _blocks(lines: list[bytes]) -> Iterator[bytes]:
+    """Yield the lines, joined into blocks of about `BLOCK_BYTES`."""
+    block = bytearray()
+    for line in lines:
+        if len(block) >= BLOCK_BYTES:
+            yield bytes(block)
+            block.clear()
+        block += line
+    yield bytes(block)
+
+
 class TraceWriter:
     """Appends entries to a trace file; readers see them as soon as `write` returns.
 
@@ -72,14 +86,14 @@ class TraceWriter:
             self._file = new_file(path)
 
     def write(self, entries: Iterable[Entry]) -> list[int]:
-        """Write entries as one block; return each line's uncompressed length in bytes.
+        """Write entries as whole blocks; return each line's uncompressed length in bytes.
 
         Raises:
             OSError: the write failed.
         """
         lines = [to_line(entry) for entry in entries]
-        block = b"".join(lines)
-        self._file.write(self._compress(block) if self._compress else block)
+        blocks = map(self._compress, _blocks(lines)) if self._compress else lines
+        self._file.write(b"".join(blocks))
         self._file.flush()
         return [len(line) for line in lines]
 

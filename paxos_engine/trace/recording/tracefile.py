@@ -17,7 +17,8 @@ from typing import Any, Final, NamedTuple
 
 from paxos_engine.caller import user_path
 from paxos_engine.roles.events import Entry, FaultsChanged, Header
-from paxos_engine.trace.recording.files import DamagedFile, FileChunk, file_chunks, file_lines
+from paxos_engine.trace.recording.chunks import FileChunk
+from paxos_engine.trace.recording.files import DamagedFile, file_chunks, file_lines
 from paxos_engine.trace.recording.json_codec import TraceFormatError, event_marker, from_line
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import EntryReader, Recording

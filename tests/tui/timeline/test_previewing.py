@@ -3,12 +3,14 @@
 import gzip
 import os
 import re
+from itertools import pairwise
 
 import pytest
 from msgspec.structs import replace
 
 from paxos_engine import ClusterConfig, Entry, TraceFile, instance_of
 from paxos_engine.roles.events import Skipped, Synced
+from paxos_engine.trace.recording import files
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_tui.console.actions import works_in_preview
 from paxos_tui.console.garbage import GarbageCollector
@@ -177,6 +179,32 @@ def test_long_lines_shorten_the_lead_in(suffix, entries, tmp_path, monkeypatch) 
     assert timeline.view.is_preview  # which ordinary lines do not get so near the start
     read = entries[timeline.view.skipped : 650]
     assert 10_000 < sum(len(to_line(entry)) for entry in read) <= 30_000
+
+
+@pytest.mark.parametrize("move", ["go_to_now", "go_to_event"])
+def test_a_preview_unpacks_large_blocks_about_once(move, entries, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(files, "MAX_UNVERIFIED_BYTES", 4_000)
+    monkeypatch.setattr(files, "READ_BYTES", 2_000)
+    lines = list(map(to_line, entries))
+    bounds = (0, 20, len(lines) // 3, len(lines) - 400, len(lines))
+    blocks = [b"".join(lines[start:end]) for start, end in pairwise(bounds)]
+    path = tmp_path / "run.gz"
+    path.write_bytes(b"".join(gzip.compress(block, 1, mtime=0) for block in blocks))
+    os.utime(path, (0, 0))
+    unpacked = bytearray()
+    decompress = files._GzipDecompressor.decompress
+
+    def counting(*arguments):
+        unpacked.extend(data := decompress(*arguments))
+        return data
+
+    monkeypatch.setattr(files._GzipDecompressor, "decompress", counting)
+    targets = [] if move == "go_to_now" else [len(lines) - 500]
+    timeline = jumped(path, move, *targets)
+    assert timeline.view.is_preview
+    assert len(unpacked) < 1.2 * sum(map(len, blocks))
+    assert ending(timeline) == ending(jumped(path, move, *targets, kind=RecordedTimeline))
+    assert not timeline._file.content.kept_blocks
 
 
 def test_the_reason_of_a_hole_makes_no_preview(entries, tmp_path) -> None:
