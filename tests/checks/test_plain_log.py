@@ -151,6 +151,21 @@ def test_what_cannot_be_judged_is_not_checked_and_says_why(reason, lines):
     assert reason in judgement.why_unchecked
 
 
+@pytest.mark.parametrize(
+    ("lines", "places"),
+    [
+        (accepted("a", 1) + accepted("b", 1, "y"), "line 1 and line 2"),
+        (accepted("ab", 1) + accepted("bc", 1, "y"), "line 1 and line 3"),
+        (accepted("ab", 1) + accepted("ac", 1, "y"), "line 1 and line 3"),
+        (promised("c", 2) + accepted("c", 1) + accepted("b", 1, "y"), "line 2 and line 3"),
+    ],
+    ids=["two nodes", "both chosen", "one node", "behind another violation"],
+)
+def test_two_proposers_are_the_first_cause_of_two_values_under_one_ballot(lines, places):
+    first, *_ = judged_plain(lines).plain.possible_causes.splitlines()
+    assert f"({places}). Most often, two proposers use the same ballot: give each its own" in first
+
+
 def test_a_second_run_under_the_same_ballot_is_named_as_a_possible_cause():
     causes = judged_plain(chosen() + chosen(value="y")).plain.possible_causes
     assert "(line 3 and line 8)" in causes
@@ -161,7 +176,7 @@ def test_a_second_run_under_the_same_ballot_is_named_as_a_possible_cause():
     "files",
     [
         [overruled()],
-        [accepted("a", 1) + accepted("b", 1, "y")],
+        [accepted("ab", 1) + decided("a") + decided("b", "y")],
         [promised("c", 3), overruled()],
         [promised("a", [1, "n9"]) + promised("a", [1, "n10"]) + decided("a") + decided("b", "y")],
     ],

@@ -54,6 +54,11 @@ _SENTENCES: Final = {
     "learned unvoted no-op": _DECIDES + "but no quorum has voted for this no-op",
 }
 
+_CAUSE_OF_SHARED_BALLOT: Final = (
+    "One ballot has two values ({earlier} and {later}). Most often, two proposers use the same"
+    " ballot: give each its own, such as [round, node], log both parts, and begin a new round"
+    " after a restart."
+)
 _CAUSES_OF_LOWER_BALLOT: Final = (
     "An acceptor goes back to a lower ballot ({earlier}, then {later}). Besides a bug, the possible"
     " causes are:"
@@ -122,10 +127,18 @@ class PlainEvidence:
     def possible_causes(self, finding: Finding) -> str:
         """Return what may explain a finding in which a node contradicts its own line."""
         assert finding.other is not None
-        earlier, _ = self._lines[finding.other.position]
-        later, _ = self._lines[finding.record.position]
         is_step_back = finding.record.ballot < finding.other.ballot
         causes = _CAUSES_OF_LOWER_BALLOT if is_step_back else _CAUSES_OF_OTHER_VALUE
+        return self._with_places(causes, finding)
+
+    def usual_cause(self, shared: Finding) -> str:
+        """Return the usual cause of two values under one ballot, and its remedy."""
+        return self._with_places(_CAUSE_OF_SHARED_BALLOT, shared)
+
+    def _with_places(self, causes: str, finding: Finding) -> str:
+        assert finding.other is not None
+        earlier, _ = self._lines[finding.other.position]
+        later, _ = self._lines[finding.record.position]
         return causes.format(earlier=earlier, later=later)
 
     def table(self) -> list[list[str]]:

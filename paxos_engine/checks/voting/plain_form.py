@@ -153,8 +153,9 @@ def _add_violations(judgement: Judgement, log: PlainLog, reading: Reading) -> No
     steps_back = () if log.format_error else reading.rules.steps_back()
     certain = [step for step in steps_back if len(log.acceptors[step.record.node]) == 1]
     contradiction = _first_self_contradiction([*certain, *reading.violations])
-    evidence = PlainEvidence(log, [first, contradiction] if contradiction else [first])
-    _add_possible_causes(judgement, evidence, contradiction)
+    shared = next((it for it in reading.violations if it.kind == "number shared"), None)
+    evidence = PlainEvidence(log, [it for it in (first, contradiction, shared) if it])
+    _add_possible_causes(judgement, evidence, contradiction, shared)
     judgement.violations = [evidence.violation(first)]
     judgement.violations += [Violation(it.rule, it.evidence, kind=it.kind) for it in others]
     _show(judgement, evidence, first)
@@ -170,12 +171,17 @@ def _first_self_contradiction(findings: Iterable[Finding]) -> Finding | None:
 
 
 def _add_possible_causes(
-    judgement: Judgement, evidence: PlainEvidence, contradiction: Finding | None
+    judgement: Judgement,
+    evidence: PlainEvidence,
+    contradiction: Finding | None,
+    shared: Finding | None = None,
 ) -> None:
+    """Explain a ballot that is `shared` by two values, and then a node's self-contradiction."""
     assert judgement.plain is not None
+    causes = [evidence.usual_cause(shared)] if shared else []
     if contradiction:
-        causes = evidence.possible_causes(contradiction)
-        judgement.plain = replace(judgement.plain, possible_causes=causes)
+        causes.append(evidence.possible_causes(contradiction))
+    judgement.plain = replace(judgement.plain, possible_causes="\n".join(causes))
 
 
 def _open_findings(rules: VotingRules) -> list[Finding]:
