@@ -7,6 +7,7 @@ from typing import Final
 from rich.cells import cell_len
 
 from paxos_engine import CellState, ClusterView, Command, NoOp, Value
+from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.reachability import votes_needed
 from paxos_engine.trace.view.resync import NOT_READ
 from paxos_tui.picture.columns import NARROW, Columns
@@ -194,7 +195,17 @@ def cell_sign(state: CellState, glyphs: Glyphs, *, is_leader: bool) -> tuple[str
 def _row_value(view: ClusterView, instance: int, which: int) -> Value | None:
     """Return the row's value: the chosen one, or else the leading candidate."""
     chosen = view.chosen_values(instance)
-    return chosen[which][1] if chosen else view.candidate(instance)
+    return chosen[which][1] if chosen else _open_value(view, instance)
+
+
+def _open_value(view: ClusterView, instance: int) -> Value | None:
+    """Return the value with the highest number in an open instance, even if it has no vote yet."""
+    cells = [view.cell(node.name, instance) for node in (*view.acceptors, *view.leaders)]
+    held = [cell for cell in cells if cell.state in (CellState.ACCEPTED, CellState.PROPOSED)]
+    highest = max(held, key=lambda cell: cell.number or ZERO, default=None)  # a vote wins a tie
+    if highest and highest.state is CellState.PROPOSED and view.chosen_value(instance) is None:
+        return highest.value
+    return view.candidate(instance)
 
 
 def _label(
@@ -237,7 +248,7 @@ def _open_label(view: ClusterView, instance: int, width: int) -> tuple[str, str]
     text = _candidate_text(view, instance)
     if view.is_incomplete(instance):
         return text, NOT_READ if view.is_preview else "outcome not seen"
-    if not has_divided_votes(view, instance, view.candidate(instance)):
+    if not has_divided_votes(view, instance, _open_value(view, instance)):
         return text, "open"
     for remark in DIVIDED_REMARKS:
         room = width - len(remark) - 2
@@ -252,7 +263,7 @@ def _open_label(view: ClusterView, instance: int, width: int) -> tuple[str, str]
 
 
 def _candidate_text(view: ClusterView, instance: int) -> Quoted:
-    candidate = view.as_typed(view.candidate(instance))
+    candidate = view.as_typed(_open_value(view, instance))
     if candidate is None:
         return Quoted("")
     return Quoted(f"{value_label(candidate, rival_values(view, instance))}?")
