@@ -79,7 +79,7 @@ def _text_field(app: PaxosApp) -> TextField | None:
 def _main_buttons(app: PaxosApp) -> list[Button]:
     """Return as many of the footer's entries as fit."""
     # Quitting is too easy to hit among them, and the page always has a button for Escape.
-    left_out = ("look.quit", "look.back")
+    left_out = ("look.quit", "look.back", "time.forward")  # a step has its own place below
     entries = [entry for entry in app.main.footer.entries if entry.action.name not in left_out]
     kept = [entry for entry in entries if entry.is_pinned or entry.is_remedy]
     usual = [_footer_button(entry) for entry in entries if entry not in kept]

@@ -1,4 +1,4 @@
-"""The footer's entries for each kind of run. Their order and width never depend on the state."""
+"""The footer's entries for each kind of run. A fault changes neither their order nor width."""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
@@ -20,10 +20,11 @@ if TYPE_CHECKING:
 # Each table maps keys to labels, most important first: a narrow footer drops the last ones.
 _CLUSTER: Final = {
     "s": "submit",
-    "w": "load",
     "1": "fail acceptor",
     "p": "primary",
+    "-": "slower",
     "a": "adversary",
+    "w": "load",
     "@": "nodes",
     "G": "gap",
     "x": "partition",
@@ -34,11 +35,20 @@ _CLUSTER: Final = {
     "o": "scenarios",
     ":": "commands",
 }
+_SLOW_CLUSTER: Final = {  # the top line offers space and +
+    "s": _CLUSTER["s"],
+    "p": _CLUSTER["p"],
+    ".": "step",
+    "L": "lose",
+    "%": "take over",
+    "-": _CLUSTER["-"],
+} | _CLUSTER
 _RECORDING: Final = {
     ">": "next",
     "<": "previous",
     "space": "play",
     "R": "other rules",
+    ".": "step",
     "enter": "explain",
     "O": "lab",
     "@": "nodes",
@@ -82,15 +92,10 @@ _PAGE_ACTIONS: Final = _USUAL_ACTIONS | {action.key_label: action for action in 
 _RETURN: Final = Action("look.back", "escape", "back", "Leave the scenario")
 
 _SHORT_KEYS: Final = {"backspace": "bksp", "escape": "esc"}
+_SHORT_LABELS: Final = {"1": "fail node", "-": "slow"}
+_SHORT_SLOW_LABELS: Final = _SHORT_LABELS | {"1": "fail", "%": "duel", "R": "rules"}
 
 MAX_ACCEPTOR_KEY: Final = 9
-
-
-_TABLES: Final = {
-    Mode.CLUSTER: (_CLUSTER, _USUAL_ACTIONS),
-    Mode.RECORDING: (_RECORDING, _USUAL_ACTIONS),
-    Mode.LAB: (_LAB, _LAB_ACTIONS),
-}
 
 
 def footer_actions(
@@ -105,7 +110,9 @@ def footer_actions(
     """
     spec = view_spec(timeline)
     lesson = as_lesson(timeline)
-    labels, actions = _TABLES[spec.mode] if lesson is None else _lesson_tables(lesson.session)
+    labels, actions = (
+        _tables(timeline, spec.mode) if lesson is None else _lesson_tables(lesson.session)
+    )
     node = timeline.latest.nodes.get(selected_node)
     can_change = spec.mode is not Mode.RECORDING and lesson is None
     needs_disk = node is not None and node.needs_disk
@@ -124,15 +131,18 @@ def footer_actions(
         labels = {**labels, "h": _CLUSTER["h"]}
         remedies.add("h")
     switched_on = _switched_on(timeline)
+    short_labels = _SHORT_SLOW_LABELS if timeline.has_slow_motion else _SHORT_LABELS
+    idle = _idle_keys(timeline) if spec.mode is Mode.CLUSTER else set()
     return [
         FooterEntry(
             actions[key],
             _SHORT_KEYS.get(key) or shown_key(timeline, key),
             label,
             is_on=key in switched_on,
-            is_refused=bool(refusal(timeline, actions[key].name)),
+            is_refused=key in idle or bool(refusal(timeline, actions[key].name)),
             is_pinned=key in last,
             is_remedy=key in remedies,
+            short_label=short_labels.get(key, ""),
         )
         for key, label in (*labels.items(), *last.items())
         if key not in spec.omitted_keys
@@ -143,6 +153,26 @@ def shown_key(timeline: Timeline, key: str) -> str:
     """Return `key`; for "1", the range of the keys that fail an acceptor, such as "1-5"."""
     count = min(len(timeline.header.acceptors), MAX_ACCEPTOR_KEY)
     return f"1-{count}" if key == "1" and count > 1 else key
+
+
+def _tables(timeline: Timeline, mode: Mode) -> tuple[Mapping[str, str], Mapping[str, Action]]:
+    """Return the labels and the actions by key, outside a lesson."""
+    if mode is Mode.LAB:
+        return _LAB, _LAB_ACTIONS
+    if mode is Mode.CLUSTER:
+        return _SLOW_CLUSTER if timeline.has_slow_motion else _CLUSTER, _USUAL_ACTIONS
+    left_out = () if timeline.has_slow_motion else (".",)
+    return {key: label for key, label in _RECORDING.items() if key not in left_out}, _USUAL_ACTIONS
+
+
+def _idle_keys(timeline: Timeline) -> set[str]:
+    """Return the keys of a cluster's slow motion that have nothing to act on now."""
+    applies = {
+        ".": timeline.is_stopped or not timeline.follows,
+        "L": timeline.follows,
+        "%": any(it.phase == "following" and it.status == "up" for it in timeline.latest.leaders),
+    }
+    return {key for key, is_useful in applies.items() if not is_useful}
 
 
 def _lesson_tables(session: LessonSession) -> tuple[Mapping[str, str], Mapping[str, Action]]:

@@ -14,6 +14,8 @@ from paxos_tui.picture.parts import Part
 MARGIN: Final = " "
 SEPARATOR: Final = "  "
 
+MIN_WIDTH_FOR_FULL_LABELS: Final = 100
+
 
 class FooterEntry(NamedTuple):
     """A key and its label.
@@ -26,6 +28,7 @@ class FooterEntry(NamedTuple):
         is_refused: the key does not work at the moment.
         is_pinned: the entry is shown however narrow the footer is.
         is_remedy: the key ends a present fault, so it may displace keys that are not on.
+        short_label: stands for the label in a narrow footer, unless it is empty.
     """
 
     action: Action
@@ -35,6 +38,7 @@ class FooterEntry(NamedTuple):
     is_refused: bool = False
     is_pinned: bool = False
     is_remedy: bool = False
+    short_label: str = ""
 
     @property
     def width(self) -> int:
@@ -53,6 +57,8 @@ class FooterEntry(NamedTuple):
 
 def fit_entries(entries: Sequence[FooterEntry], width: int) -> list[FooterEntry]:
     """Return the first entries that fit in `width`, with remedies in place of unlit ones."""
+    if width < MIN_WIDTH_FOR_FULL_LABELS:
+        entries = [entry._replace(label=entry.short_label or entry.label) for entry in entries]
     remedies = [entry for entry in entries if entry.is_remedy]
     usual = [entry for entry in entries if not entry.is_remedy]
     usual = _drop_to_fit(usual, usual, width)

@@ -161,7 +161,7 @@ async def test_a_lit_key_switches_off(place, key):
 @pytest.mark.slow
 async def test_a_click_finds_a_lit_key_that_has_moved_for_h():
     async with console_at("the present", after="wa1x") as console:
-        keys = " s submit  w LOAD  1-5 FAIL ACCEPTOR  a ADVERSARY  h heal  ? help  q quit"
+        keys = " s submit  1-5 FAIL NODE  p primary  a ADVERSARY  w LOAD  h heal  ? help  q quit"
         assert console.app.main.footer.text == keys
         await do(console, ["click a ADVERSARY"])
         assert console.cluster.faults.profile == "calm"

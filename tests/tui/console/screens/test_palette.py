@@ -15,7 +15,7 @@ from tests.tui.driving import open_trace, timeline_of
 @pytest.mark.parametrize(
     ("trace", "first"),
     [
-        ("fresh", ["submit", "steady load"]),
+        ("fresh", ["submit", "fail or recover A1"]),
         ("gap", ["recover all", "fill gaps"]),
         ("two_primaries", ["heal", "submit"]),
         ("adversarial", ["adversary"]),

@@ -14,8 +14,10 @@ from paxos_tui.timeline.live import LiveTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from tests.tui.driving import timeline_of
 from tests.tui.lessons import at_task
+from tests.tui.slow_driving import is_flying, slow_console, submit_until_flying
 
-LIVE = " s submit  w load  1-5 fail acceptor  p primary  a adversary  ? help  q quit"
+LIVE = " s submit  1-5 fail node  p primary  - slow  a adversary  w load  ? help  q quit"
+SLOW = " s submit  p primary  . step  L lose  % duel  - slow  1-5 fail  ? help  q quit"
 
 
 def footer(timeline: Timeline, width: int = 80) -> str:
@@ -54,7 +56,7 @@ def test_a_fault_capitalises_its_key_and_moves_none(trace, switched_on, monkeypa
     assert timeline.position == 0, "keys act on the present, wherever the cursor is"
     assert footer(fresh) == LIVE
     # In a narrower footer, a partition makes room for h.
-    for width in (140, 200) if "PARTITION" in switched_on else (60, 80, 120, 200):
+    for width in (150, 200) if "PARTITION" in switched_on else (60, 80, 120, 200):
         assert footer(timeline, width).lower() == footer(fresh, width).lower()
     words = footer(timeline, 200).split()
     assert [word for word in words if len(word) > 1 and word.isupper()] == switched_on
@@ -102,3 +104,58 @@ def test_every_footer_fits_and_ends_with_help_and_quit() -> None:
 def test_the_footer_of_a_lesson_has_only_the_keys_that_are_introduced() -> None:
     expected = " . deliver  H hint  home restart  V solution  U all lessons  ? help  q quit"
     assert footer(at_task("1").timeline) == expected
+
+
+def keys_in(text: str) -> list[str]:
+    return [entry.split()[0] for entry in text.split("  ")]
+
+
+def test_w_gives_way_first_and_a_wide_footer_has_the_full_words() -> None:
+    cluster = Cluster(ClusterConfig())
+    try:
+        timeline = LiveTimeline(cluster)
+        assert keys_in(footer(timeline, 79)) == ["s", "1-5", "p", "-", "a", "?", "q"]
+        assert keys_in(footer(timeline, 60)) == ["s", "1-5", "p", "-", "?", "q"]
+        assert "  1-5 fail acceptor  p primary  - slower  " in footer(timeline, 100)
+    finally:
+        cluster.stop()
+
+
+async def test_slow_motion_offers_its_keys_and_dims_those_that_do_not_apply() -> None:
+    async with slow_console() as console:
+        line = console.app.main.footer
+
+        async def dims(*keys):
+            await console.until(lambda: [*keys] == [it.key for it in line.entries if it.is_refused])
+            assert line.text.lower() == SLOW.lower()
+
+        await submit_until_flying(console, "accept #3")
+        await dims(".")
+        await console.press("space")
+        await dims()
+        assert keys_in(footer(console.app.timeline, 60)) == [*"sp.L%?q"]
+        await console.press("up")
+        await dims("L")
+        await console.press("end", "left_square_bracket")
+        await dims("%")
+        await console.press("plus")
+        await console.until(lambda: line.text == LIVE)
+
+
+@pytest.mark.slow
+async def test_a_click_on_the_keys_of_slow_motion_does_what_they_do() -> None:
+    async with slow_console() as console:
+        line = console.app.main.footer
+        await submit_until_flying(console, "accept #3")
+        await console.press("space")
+        await console.pilot.click(line, offset=(line.text.index("step"), 0))
+        await console.until(lambda: is_flying(console, "accepted #3"))
+        await console.pilot.click(line, offset=(line.text.index("duel"), 0))
+        await console.until(lambda: is_flying(console, "prepare 2.L1"))
+
+
+def test_a_recording_offers_a_step_only_in_slow_motion() -> None:
+    timeline = indexed("fresh")
+    assert {".", "L", "%"}.isdisjoint(keys_in(footer(timeline, 200)))
+    timeline.player.set_slow_motion(1.0)
+    assert keys_in(footer(timeline)) == [">", "<", "space", ".", "enter", "O", "?", "q"]
