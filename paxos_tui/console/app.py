@@ -31,7 +31,7 @@ from paxos_tui.console.actions import (
 )
 from paxos_tui.console.alt_keys import AltKeyFilter
 from paxos_tui.console.crash_report import report_crash, save_unsaved_moves
-from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.dialogs import Dialogs, never
 from paxos_tui.console.frame_rate import (
     MAX_INDEX_LAG,
     FrameRateLimiter,
@@ -158,7 +158,9 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         self.main.start_with(found)
         self.keyboard = Keyboard(self, self._dispatch_input)
         self._alt_keys = AltKeyFilter()
-        self.dialogs: Dialogs = Dialogs(self, self.main.redraw, self._paint_hold, runner.clock)
+        self.dialogs: Dialogs = Dialogs(
+            self, self.main.redraw, self._paint_hold, lambda: self.timeline.situation, runner.clock
+        )
         self.shutdown = Shutdown(
             self, self.stop_cluster, lambda: self.main.ready, self._report_crash, self._save_moves
         )
@@ -222,7 +224,7 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         if self.cluster is not None:
             self.cluster.start()
         if self._notice:
-            self.dialogs.warn(self._notice)
+            self.dialogs.warn(self._notice, until=never)
         self.call_after_refresh(self.frame)
         if self._fps:
             self._frame_timer = self.set_interval(1 / self._fps, self._scheduler.on_frame_timer)

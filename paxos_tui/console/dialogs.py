@@ -19,6 +19,17 @@ WARNING_SECONDS: Final = 5.0
 """How long a warning stays in the status line."""
 
 
+def changes(read: Callable[[], object]) -> Callable[[], bool]:
+    """Return an `until` for a message that is true while `read` returns what it does now."""
+    before = read()
+    return lambda: read() != before
+
+
+def never() -> bool:
+    """Serve as the `until` of a message that stays true whatever the cluster does."""
+    return False
+
+
 class Dialogs:
     """Shows status messages and opens dialogs.
 
@@ -26,6 +37,7 @@ class Dialogs:
         app: the application whose screens the dialogs cover.
         redraw: repaints the status line.
         paint_hold: holds back the painting of dialogs too.
+        situation: returns a value that changes with the state of the cluster.
         clock: a monotonic clock in seconds.
     """
 
@@ -34,15 +46,17 @@ class Dialogs:
         app: App[None],
         redraw: Callable[[], None],
         paint_hold: PaintHold,
+        situation: Callable[[], object],
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._app = app
         self._redraw = redraw
         self._paint_hold = paint_hold
+        self._situation = situation
         self._clock = clock
         self._message = Part("")
         self._expires_at = 0.0
-        self._until: Callable[[], bool] | None = None
+        self._until: Callable[[], bool] = never
         self._guide: Callable[[], str] | None = None
 
     def show_status(
@@ -54,30 +68,37 @@ class Dialogs:
         seconds: float = MESSAGE_SECONDS,
         until: Callable[[], bool] | None = None,
     ) -> None:
-        """Replace the status message.
+        """Replace the status message. It ends when it may have become untrue.
 
         Args:
             text: one line, never parsed as markup.
             warning: whether the message reports that an action failed.
-            background: the message is no response to a key, so it must not replace a warning.
+            background: the message is no response to a key, such as a command's answer. It does
+                not replace a warning, and stays whatever the cluster and the cursor do.
             seconds: how long the message stays, unless it is a warning.
-            until: ends the message early, as soon as it returns True.
+            until: ends the message early, as soon as it returns True. By default, any change of
+                the situation does.
         """
         if background and self.status_message.paint == "fault":
             return
         self._message = Part(text, "fault" if warning else "result" if background else "strong")
         self._expires_at = self._clock() + (WARNING_SECONDS if warning else seconds)
-        self._until = until
+        self._until = until or (never if background else changes(self._situation))
         self._redraw()
 
-    def warn(self, text: str) -> None:
-        """Report in the status line that an action failed."""
-        self.show_status(text, warning=True)
+    def warn(self, text: str, *, until: Callable[[], bool] | None = None) -> None:
+        """Report in the status line that an action failed; see `show_status`."""
+        self.show_status(text, warning=True, until=until)
+
+    def leave_moment(self) -> None:
+        """End a key's message, because the user moves the cursor away from its moment."""
+        if self._message.paint != "result":
+            self.clear_status()
 
     @property
     def status_message(self) -> Part:
         """The current status message; once it has expired, the guide's text or nothing."""
-        if self._until is not None and self._until():
+        if self._clock() < self._expires_at and self._until():
             self.clear_status()
         if self._clock() < self._expires_at:
             return self._message

@@ -287,6 +287,13 @@ class Timeline:
         return self.cursor.follows or (not self.is_live and self.cursor.is_at_end)
 
     @property
+    def situation(self) -> object:
+        """What a message may speak of: who leads, who is down, the faults, and the run's end."""
+        view = self.latest if self.is_live else self.view
+        standings = [node.standing for node in (*view.leaders, *view.acceptors)]
+        return view.primaries, standings, view.fault_rules, self.is_now, self.is_waiting
+
+    @property
     def lag(self) -> float:
         """The seconds by which the index lags a running cluster."""
         return 0.0

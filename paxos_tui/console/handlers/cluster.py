@@ -1,7 +1,7 @@
 """The base class of the handlers that change the live cluster."""
 
 from paxos_engine import Cluster, ClusterView
-from paxos_tui.console.dialogs import MESSAGE_SECONDS
+from paxos_tui.console.dialogs import MESSAGE_SECONDS, changes
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.live_cluster import LiveCluster
@@ -22,10 +22,15 @@ class ClusterHandler(Handler):
             self.seek.now(keep_explanation=self.main.explains_blocked_command)
 
     def show_change(self, text: str, *, seconds: float = MESSAGE_SECONDS) -> None:
-        """Go to the present, and say in the status line which fault the user has changed."""
+        """Go to the present, and say which fault the user has changed, until the next change."""
         self.main.has_changed_fault = True
         self.show_present()
-        self.dialogs.show_status(text, seconds=seconds)
+        self.dialogs.show_status(text, seconds=seconds, until=changes(self.faults))
+
+    def faults(self) -> object:
+        """Return the faults as they were ordered. The view shows them a little later."""
+        cluster = self.cluster
+        return [cluster.is_failed(node) for node in cluster.nodes], cluster.faults.rules
 
     @property
     def local_cluster(self) -> Cluster:

@@ -124,7 +124,7 @@ class ExplainHandler(Handler):
         if not view.pending:
             self.dialogs.show_status(
                 NO_COMMAND_WAITING,
-                until=lambda: self.timeline.is_live and has_late_command(self.timeline.view),
+                until=lambda: has_late_command(self.timeline.view),
             )
             return
         oldest = next(iter(view.pending.values()))

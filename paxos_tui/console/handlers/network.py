@@ -21,6 +21,7 @@ from paxos_engine.runtime.gap_maker import (
 )
 from paxos_engine.trace.view.reachability import newest_primary
 from paxos_engine.trace.wording import listed
+from paxos_tui.console.dialogs import changes, never
 from paxos_tui.console.handlers.cluster import ClusterHandler
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.text import counted, sentence, visible
@@ -94,9 +95,9 @@ class NetworkHandler(ClusterHandler):
         elif not self.timeline.is_slow:
             self.dialogs.warn("At full speed no message is in flight for long. Press - first.")
         elif ConsoleControls(self.local_cluster).lose_flights():
-            self.show_change("The messages in flight are lost.")
+            self.show_change("The messages in flight were lost.")
         else:
-            self.dialogs.warn("No message is in flight.")
+            self.dialogs.warn("No message is in flight.", until=lambda: bool(self.timeline.flights))
 
     def take_over(self) -> None:
         """Make a leader that follows start phase 1; the selected one, if it can."""
@@ -105,7 +106,7 @@ class NetworkHandler(ClusterHandler):
         except ValueError as error:
             self.dialogs.warn(sentence(error))
         else:
-            self.show_change(f"{leader} starts phase 1.")
+            self.show_change(f"{leader} was told to start phase 1.")
 
     def fill_gaps(self) -> None:
         """Fill gaps now."""
@@ -117,7 +118,8 @@ class NetworkHandler(ClusterHandler):
         hint = " To see one, press G." if can_make else ""
         self.show_present()
         self.dialogs.show_status(
-            f"Filling {counted(count, 'gap')}." if count else f"There is no gap.{hint}"
+            f"Filling {counted(count, 'gap')}." if count else f"There is no gap.{hint}",
+            until=lambda: self.view.open_gap_count != count,
         )
 
     def make_gap(self, outcome: str) -> None:
@@ -146,10 +148,11 @@ class NetworkHandler(ClusterHandler):
             self.show_present()
             self.dialogs.show_guide(describe)
             if self.seek.slow_motion.end():
-                self.dialogs.show_status("The cluster is back at full speed, to make a gap.")
+                text = "The cluster is back at full speed, to make a gap."
+                self.dialogs.show_status(text, until=never)
             gap = await make_gap(self.local_cluster, found=found)
         except GapError as error:
-            self.dialogs.warn(sentence(error))
+            self.dialogs.warn(sentence(error), until=changes(self.faults))
         else:
             while home.indexed_count <= gap.opened_seq:
                 await asyncio.sleep(POLL_INTERVAL)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Entry
 from paxos_engine.trace.value_text import with_typed_commands
+from paxos_tui.console.dialogs import changes, never
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.reading import Reading
 from paxos_tui.console.handlers.slow_motion import SlowMotion
@@ -157,6 +158,7 @@ class SeekHandler(Handler):
         """Pause, or play from the cursor. In slow motion, stop the present or let it go on."""
         timeline = self.timeline
         timeline.is_opening = False
+        self.dialogs.leave_moment()
         self.slow_motion.is_going_to_arrival = False
         if timeline.follows and timeline.is_slow:
             self.slow_motion.toggle_stop()
@@ -187,8 +189,7 @@ class SeekHandler(Handler):
             return
         may_slow = self.timeline.view.tells_messages and not self.timeline.takes_moves
         self.timeline.player.change_speed(steps, may_slow=may_slow)
-        text = self._describe_playback()
-        self.dialogs.show_status(text, until=lambda: self._describe_playback() != text)
+        self.dialogs.show_status(self._describe_playback(), until=changes(self._describe_playback))
         self._seek_and_paint(WORK_SECONDS)
 
     def _describe_playback(self) -> str:
@@ -254,7 +255,8 @@ class SeekHandler(Handler):
 
     def _show_scenario(self, other: NarratedScenario) -> None:
         self.viewer.switch(ScenarioTimeline(other))
-        self.dialogs.show_status(f"Now playing under the {other.performance.rules.label}.")
+        text = f"Now playing under the {other.performance.rules.label}."
+        self.dialogs.show_status(text, until=never)
 
     # --- work ----------------------------------------------------------------------------
 
@@ -383,6 +385,7 @@ class SeekHandler(Handler):
         self._event_row_pending = False
         self._sought = None
         self.forget_waiting_key()
+        self.dialogs.leave_moment()
         timeline = self.timeline
         was_seeking = timeline.is_seeking
         selected = timeline.log.selection
@@ -488,7 +491,9 @@ class SeekHandler(Handler):
             self.timeline.log.remember_place()
             self.timeline.go_to_instance(instance)
             self._seeking = instance
-            self.dialogs.show_status(f"Instance {instance:,} began before the preview.")
+            self.dialogs.show_status(
+                f"Instance {instance:,} began before the preview.", until=never
+            )
 
     def _finish_seek(self) -> None:
         instance = self._seeking

@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from paxos_tui.console.dialogs import never
 from paxos_tui.console.handlers.base import Handler
 from paxos_tui.timeline.player import next_flight_seconds
 
@@ -28,7 +29,7 @@ class SlowMotion(Handler):
             if seconds != pace.flight_seconds:
                 self.timeline.player.set_slow_motion(seconds, speed=1.0)
                 pace.change(seconds, is_stopped=pace.is_stopped)
-            self.dialogs.show_status(_describe_speed(seconds), seconds=MESSAGE_SECONDS)
+            self.dialogs.show_status(_describe_speed(seconds), seconds=MESSAGE_SECONDS, until=never)
             self.viewer.repaint()
 
     def toggle_stop(self) -> None:

@@ -226,7 +226,8 @@ async def test_the_status_line_joins_no_key_with_the_past():
     async with slow_console() as console:
         await console.press("space", "p", "up", "up")
         assert console.view.primaries == ["L2"]
-        assert console.status().strip() == "L2, the primary, failed. Press p again to recover it."
+        assert "This is the past" in console.status()
+        assert "failed" not in console.status()
 
 
 async def test_the_status_line_joins_no_answer_with_the_past():

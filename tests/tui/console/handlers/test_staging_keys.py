@@ -70,7 +70,7 @@ async def test_the_votes_are_lost_at_once_in_a_stop_and_the_next_primary_finds_t
     async with lecture("minus") as console:
         await stop_at(console, "accepted #3")
         await console.press("L")
-        assert console.last_message() == "The messages in flight are lost."
+        assert console.last_message() == "The messages in flight were lost."
         assert rows_with(console, "accepted #3")[0].count("✗") == 2
         assert len(rows_with(console, LOSS_ROW)) == 1
         await console.press("p", "space", "plus")
@@ -173,7 +173,7 @@ async def test_a_follower_takes_over_without_a_timeout_or_a_pre_vote(keys):
     async with lecture(*keys) as console:
         before = console.cluster.trace.next_seq
         await console.press("%")
-        assert console.last_message() == "L1 starts phase 1."
+        assert console.last_message() == "L1 was told to start phase 1."
         await console.until(lambda: rows_with(console, "L1 leads"))
         assert rows_with(console, "L1 tries to lead  user's order")
         claim = entries(console, ev.Suspected)[-1]
