@@ -107,8 +107,11 @@ class FaultRows:
 
     def on_lost(self, entry: ev.Entry, event: ev.Lost) -> None:
         """Add one row for all the messages that the user loses with one key."""
-        if event.reason == ev.BY_USER and not self._shares_last_row(entry):
+        if event.reason != ev.BY_USER:
+            return
+        if not self._shares_last_row(entry):
             self._table.add_event_row(entry, "network", subject="the user loses all in flight")
+        self._table.rows[-1].last_seq = entry.seq
 
     def on_primary(self, entry: ev.Entry, event: ev.BecamePrimary) -> None:
         """Note the primary: with flexible quorums, it decides which side of a split can work."""

@@ -202,7 +202,7 @@ class TraceIndex:
             self.view.apply(indexed)
             self.ladder.apply(indexed)
             self.activity.apply(indexed)
-        self.milestones.apply(line, entry, chooses=self.view.chosen_count > chosen)
+        self.milestones.apply(line, entry, self.ladder, chooses=self.view.chosen_count > chosen)
         self.outline.update()
         instance = instance_of(entry)
         if instance is not None:

@@ -16,7 +16,7 @@ from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.row_search import RowSearch, fold_matches
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor
 from paxos_tui.timeline.event_rows import find_event_row
-from paxos_tui.timeline.selection import Selection, moment_of, stops
+from paxos_tui.timeline.selection import Selection, first_moment, moment_of, stops
 
 MAX_SCROLLED_LINES: Final = 3
 """A selection further below the page than this begins a new page."""
@@ -363,10 +363,13 @@ class TimelineLog:
         """Select the next or previous notable line, or match of the filter; False if none is."""
         lines = self.lines()
         key_row = None
+        keys = self._cursor.index.milestones.keys
         if not self.filter_text:
             fold = self.selected_fold() if step > 0 else None
             seq = fold.seq if fold else self.selected_seq
             key_row = self._folded.next_key_row(NOW if self._cursor.follows else seq, step)
+            while key_row and keys.is_midway(first_moment(key_row)):
+                key_row = self._folded.next_key_row(key_row.seq, step)
         if key_row and self.shows(key_row):
             lines = _including(lines, key_row)
         here = len(lines) if self._cursor.follows else self.selected_row(lines)
@@ -376,6 +379,8 @@ class TimelineLog:
         def is_stop(line: RowOrFold) -> bool:
             if self.filter_text:
                 return self.shows(line)
+            if keys.is_midway(first_moment(line)):
+                return False
             return self._folded.is_notable(line) or (
                 key_row is not None and line.seq == key_row.seq
             )

@@ -1,11 +1,13 @@
 """Finds the events at which `<` and `>` stop, unless the message log is folded."""
 
 from array import array
+from bisect import bisect_left
 from typing import Final
 
-from paxos_engine import Entry, is_turn
+from paxos_engine import Entry, Ladder, is_turn
 from paxos_engine.roles import events as ev
 from paxos_tui.folding.notable_commands import NotableCommands
+from paxos_tui.timeline.key_moments import KeyMoments, is_from_outside
 
 _FREQUENT_UNDER_LOAD: Final = (ev.Prepared, ev.GapFound, ev.GapFilled)
 
@@ -21,20 +23,31 @@ class MilestoneFinder:
         self.lines = array("Q")
         self.commands = NotableCommands()
         self.is_scripted = is_scripted
-        self._after_loss = -1  # the line after the last message that the user has lost
+        self.keys = KeyMoments()
+        self._has_sockets = False
+        self._outside_line = 0  # of the last event from outside
 
-    def apply(self, line: int, entry: Entry, *, chooses: bool) -> None:
-        """Look at the next entry; `chooses` if it is a deciding vote."""
+    @property
+    def _is_real_time(self) -> bool:
+        return self._has_sockets and not self.is_scripted
+
+    def apply(self, line: int, entry: Entry, ladder: Ladder, *, chooses: bool) -> None:
+        """Look at the next entry, which `ladder` has; `chooses` if it is a deciding vote."""
         event = entry.event
         if type(event) is ev.Submitted:
             self.commands.on_submitted(entry, event)
         elif type(event) is ev.Proposed:
             self.commands.on_proposed(entry, event)
-        elif type(event) is ev.Lost and event.reason == ev.BY_USER:
-            if line == self._after_loss:  # one key, one stop
-                self.lines.pop()
-            self.lines.append(line)
-            self._after_loss = line + 1
+        elif type(event) is ev.Header:
+            self._has_sockets = any((event.ports or {}).values())
+        elif type(event) is ev.Delivered and not self._is_real_time:
+            self.keys.end_key()  # a lab's clock does not part its moves
+        elif is_from_outside(event):
+            if self.keys.add(entry, ladder, is_real_time=self._is_real_time):  # one key, one stop
+                del self.lines[bisect_left(self.lines, self._outside_line) :]
+            self._outside_line = line
+            if type(event) is ev.Lost:
+                self.lines.append(line)
         if chooses or is_turn(entry):
             has_load = self.commands.has_load and not self.is_scripted
             is_frequent = chooses or type(event) in _FREQUENT_UNDER_LOAD

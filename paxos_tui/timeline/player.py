@@ -121,12 +121,15 @@ class TimelinePlayer:
                 return False
             if not self.playing or self._pause_left > 0:
                 return False
-            if slow_playback is not None:
+            is_mid_key = self.cursor.index.milestones.keys.is_midway(self.cursor.place.entry.seq)
+            if is_mid_key:
+                self._clock = max(self._clock, following.entry.t)
+            elif slow_playback is not None:
                 self._clock = self._slow_time(slow_playback, following.entry.t)
             if following.entry.t > self._clock:
                 self.cursor.view.advance(self._clock)
                 return False
-            if slow_playback is not None and slow_playback.holds_back(following.entry):
+            if slow_playback and slow_playback.holds_back(following.entry, is_mid_key=is_mid_key):
                 self._clock = following.entry.t
                 return False
             self.cursor.play_step()

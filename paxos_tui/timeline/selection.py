@@ -39,6 +39,12 @@ def stops(
             yield position
 
 
+def first_moment(line: RowOrFold) -> int:
+    """Return the entry by which a line has begun. A row without messages happens all at once."""
+    row = line.first if isinstance(line, Fold) else line
+    return row.seq if row.is_round else row.end
+
+
 def moment_of(lines: Sequence[RowOrFold], at: int) -> int:
     """Return the entry that the cursor moves to when `lines[at]` is selected.
 
@@ -47,7 +53,7 @@ def moment_of(lines: Sequence[RowOrFold], at: int) -> int:
     """
     row = lines[at]
     if isinstance(row, Fold):
-        return row.seq
+        return first_moment(row)
     moment = row.end
     if at + 1 < len(lines):
         moment = max(row.settled, min(moment, lines[at + 1].seq - 1))

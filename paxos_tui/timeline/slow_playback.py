@@ -13,11 +13,18 @@ from paxos_engine.ladder.rounds import ROW_KINDS
 from paxos_engine.ladder.rows import RowMessage
 from paxos_engine.roles.events import BY_USER, Delivered, Lost, Refused, Sent
 from paxos_engine.wire.pace import FLIGHT, REACTION
+from paxos_tui.timeline.key_moments import is_from_outside
 
 MAX_LEAD_SECONDS: Final = 0.02
 """How far the clock may run ahead of a message that is seen to travel, such as a lost one.
 
 At full speed a loss is known before the next copy of a broadcast leaves, which must not wait.
+"""
+
+MIN_SHARE_SEEN: Final = 0.5
+"""A key or a fault hits a message only after this part of its flight.
+
+A stopped cluster's clock does not tell for how long the message was on the screen.
 """
 
 
@@ -71,9 +78,11 @@ class SlowPlayback:
                 if loss := self._losses.pop(ident, None):
                     self.ladder.apply(loss)
 
-    def holds_back(self, entry: Entry) -> bool:
-        """Return whether an entry is the arrival of a message that still travels."""
+    def holds_back(self, entry: Entry, *, is_mid_key: bool) -> bool:
+        """Return whether an entry waits for the arrows. A key that has begun goes on at once."""
         event = entry.event
+        if is_from_outside(event) and not is_mid_key:
+            return any(share < MIN_SHARE_SEEN for share in self.flights.values())
         return isinstance(event, Delivered | Refused) and event.message in self._flights
 
     def apply(self, entry: Entry) -> None:
