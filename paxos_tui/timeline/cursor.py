@@ -36,6 +36,9 @@ MIN_ROWS_ABOVE: Final = 100
 MAX_STEP_ENTRIES: Final = 2_048
 """Entries that a step back applies at once. If it needs more, it goes on as a seek."""
 
+MAX_PLAYED_ENTRIES: Final = 10_000
+"""Entries after which a slow playback keeps its rows anew, so that few have to be read again."""
+
 INDEXING_SHARE: Final = 0.95
 """The part of a seek's progress that stands for indexing, if it needs any."""
 
@@ -126,6 +129,8 @@ class Cursor:
         self.moves = 0  # how often it was told to move
         self.missed = ""  # the label of a seek target that was not found
         self.slow_playback: SlowPlayback | None = None  # any other move ends it
+        self.played_from: tuple[Place, Ladder] | None = None  # see `played_rows`
+        self._played: tuple[Place, Ladder] | None = None  # those rows, and their end
         self._place: Place
         self._view: ClusterView
         self._ladder: Ladder
@@ -200,14 +205,26 @@ class Cursor:
             _covers(self._ahead[1], seq) and self.place.line <= self._ahead[0].line
         ):
             self._ahead = self._ladder_place, self._ladder.copy()
-        position, ladder = self._ahead
-        while position.line < self.place.line + LOOKAHEAD_ENTRIES:
-            following = self._cache.after(position)
-            if following is None or following.line > self.index.place.line:
-                break
-            position = following
-            ladder.apply_all(self.index.entries_at(position))
-        self._ahead = position, ladder
+        self._ahead = self._read_rows(*self._ahead, self.place.line + LOOKAHEAD_ENTRIES)
+        return self._ahead[1]
+
+    def played_rows(self) -> Ladder | None:
+        """Return the rows as the last slow playback has shown them, and would go on to.
+
+        They have each try, so they differ from `rows`. None once the cursor is far from them.
+        """
+        if self.played_from is None:
+            return None
+        start, first_rows = self.played_from
+        self._played = self._played or (start, first_rows.copy())
+        end, ladder = self._played
+        if self.target is not None:  # the cursor is anywhere on its way
+            return ladder
+        line, entry = self.place
+        if line > end.line + 2 * MAX_PLAYED_ENTRIES or not _covers(ladder, entry.seq):
+            self.forget_played_rows()
+            return None
+        self._played = self._read_rows(end, ladder, line + LOOKAHEAD_ENTRIES)
         return ladder
 
     # --- immediate moves -----------------------------------------------------------------
@@ -215,6 +232,7 @@ class Cursor:
     def follow(self) -> None:
         """Move to the newest event and keep following new ones."""
         self._clear_target()
+        self.forget_played_rows()
         self.follows = True
         self._near = Checkpoints()
         self._recent = Checkpoints()
@@ -256,13 +274,25 @@ class Cursor:
         if self.step() and slow_playback is not None:
             for entry in self.index.entries_at(self._place):
                 slow_playback.apply(entry)
+            is_far = (
+                self.played_from
+                and self._place.line > self.played_from[0].line + MAX_PLAYED_ENTRIES
+            )
+            if is_far and not slow_playback.flights:  # which may have losses yet to show
+                self._keep_played_rows(slow_playback.ladder)
         self.slow_playback = slow_playback
 
     def begin_slow_playback(self) -> None:
         """Set `slow_playback`. If the rows are ahead of the cursor, seek here anew instead."""
         line = self._place.line
+        if self.played_from and self.played_from[0].line <= line:
+            start, first_rows = self.played_from
+            _, ladder = self._read_rows(start, first_rows.copy(), line)
+            self.slow_playback = SlowPlayback(ladder, self._view.now)
+            return
         if self._ladder_place.line == line:
             self.slow_playback = SlowPlayback(self._ladder.copy(), self._view.now)
+            self._keep_played_rows(self.slow_playback.ladder)
             return
         self._near = Checkpoints()
         self._recent = Checkpoints()
@@ -272,6 +302,12 @@ class Cursor:
         self._set_target("the start of the playback", lambda: line)
         self._origin = ViewCheckpoint(self._place, self._view, self._ladder, self._ladder_place)
         self._restore(checkpoint)
+
+    def forget_played_rows(self) -> None:
+        """End the slow playback, and return to the usual rows."""
+        self.slow_playback = None
+        self.played_from = None
+        self._played = None
 
     def back(self) -> bool:
         """Go one event back, or begin a seek there; return whether there was one."""
@@ -374,6 +410,20 @@ class Cursor:
         self._set_target("the next notable event", following)
 
     # --- internals -----------------------------------------------------------------------
+
+    def _keep_played_rows(self, ladder: Ladder) -> None:
+        self.played_from = self._place, ladder.copy()
+        self._played = None
+
+    def _read_rows(self, position: Place, ladder: Ladder, line: int) -> tuple[Place, Ladder]:
+        """Apply the entries after `position` to `ladder`, up to `line`; return how far it got."""
+        while position.line < min(line, self.index.place.line):
+            following = self._cache.after(position)
+            if following is None or following.line > self.index.place.line:
+                break
+            position = following
+            ladder.apply_all(self.index.entries_at(position))
+        return position, ladder
 
     def _set_target(
         self,

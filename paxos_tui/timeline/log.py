@@ -129,7 +129,7 @@ class TimelineLog:
     @property
     def is_folded(self) -> bool:
         """Whether the run has had a load, an adversary or a staged gap, and is not scripted."""
-        if self._cursor.slow_playback or (self.pace is not None and self.pace.flight_seconds):
+        if self._slow_ladder() or (self.pace is not None and self.pace.flight_seconds):
             return False  # in slow motion, every row can be read
         index = self._cursor.index
         has_adversary = index.outline.has_adversary and not self._is_simulated
@@ -157,8 +157,22 @@ class TimelineLog:
 
     def ladder(self) -> Ladder:
         """Return a ladder with the rows around the cursor. Those of a slow playback end there."""
+        return self._slow_ladder() or self._usual_ladder()
+
+    def _slow_ladder(self) -> Ladder | None:
         slow_playback = self._cursor.slow_playback
-        return slow_playback.ladder if slow_playback else self._usual_ladder()
+        return slow_playback.ladder if slow_playback else self._cursor.played_rows()
+
+    def _rows_after_played(self) -> list[Row] | None:
+        """Return the usual rows that continue the played ones; None if they have left memory."""
+        played = None if self._cursor.slow_playback else self._cursor.played_rows()
+        if played is None:
+            return []
+        end = played.end_marker().seq
+        latest = self._cursor.index.ladder
+        if latest.dropped and latest.rows[0].seq > end:
+            return None
+        return [row for row in latest.rows if row.seq >= end]
 
     def _usual_ladder(self) -> Ladder:
         """Return a ladder with the rows that the folds count."""
@@ -205,7 +219,7 @@ class TimelineLog:
     def unfolded(self) -> Sequence[RowOrFold]:
         """Return the rows that are in memory, and under load folds for all others."""
         if not self.is_folded:
-            return list(self.ladder().rows)
+            return [*self.ladder().rows, *(self._rows_after_played() or ())]
         if self.filter_text:
             return self._folded.unfolded(self.ladder(), self.shows)
         return self._folded.unfolded(self.ladder())
@@ -352,6 +366,9 @@ class TimelineLog:
                 if count:  # the cursor reads on from here
                     self._select(lines, passed[count - 1])
                 return True
+        if len(passed) < rows and self._rows_after_played() is None:
+            self._cursor.forget_played_rows()  # the folds lead on
+            return self.move(rows)
         if len(passed) < rows:  # past the last row
             self.go_to_now()
             return bool(passed) or not self._cursor.is_at_end

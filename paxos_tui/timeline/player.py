@@ -97,7 +97,7 @@ class TimelinePlayer:
         self.flight_seconds = flight_seconds
         self.speed = IDLE_RATE if flight_seconds else speed
         if not flight_seconds:
-            self.cursor.slow_playback = None
+            self.cursor.forget_played_rows()
 
     def advance(self, seconds: float, max_entries: int) -> bool:
         """Advance the playback clock and apply the entries that are due.
@@ -160,7 +160,7 @@ class TimelinePlayer:
     def _stop(self) -> None:
         """End the playback, and show the rows as they are at any other stop of the cursor."""
         self.playing = False
-        self.cursor.slow_playback = None
+        self.cursor.forget_played_rows()
 
     def _consume_pause(self, seconds: float) -> float:
         """Deduct the reading pause from `seconds` and return the remainder."""

@@ -45,6 +45,7 @@ class SlowPlayback:
 
     def __init__(self, ladder: Ladder, start: float) -> None:
         ladder.show_each_try()
+        ladder.forget_ends()
         self.ladder = ladder
         self._now = 0.0  # the time on the screen, counted in flights
         self._flights: dict[str, _Flight] = {}  # by message id, oldest first
@@ -53,6 +54,11 @@ class SlowPlayback:
             flown = (start - message.t) / FLIGHT if ladder.is_slow else 0.0
             if flown < 1:
                 self._flights[message.ident] = _Flight(message.t, -flown)
+
+    def take_over(self, other: SlowPlayback) -> None:
+        """Go on with the arrows of a playback that has other rows for the same moment."""
+        self._now = other._now
+        self._flights = other._flights
 
     @property
     def flights(self) -> dict[str, float]:

@@ -79,13 +79,13 @@ class SeekHandler(Handler):
         reach = self.timeline.log.reach(rows)
         if not (reach or self.await_past(partial(self.rows, rows))):
             return
-        with self._moving_cursor():
+        with self._moving_cursor(keeps_rows=True):
             if not self.timeline.log.move(reach or rows):
                 self._warn_at_edge(rows)
 
     def row(self, seq: int) -> None:
         """Go to the line that begins with an event, and open it if it is a fold."""
-        with self._moving_cursor():
+        with self._moving_cursor(keeps_rows=True):
             self.timeline.log.go_to_row(seq)
             if fold := self.timeline.log.selected_fold():
                 self.timeline.log.open_fold(fold)
@@ -123,7 +123,7 @@ class SeekHandler(Handler):
         is_before_start = self.timeline.seq + step <= self.timeline.log.startup_seq
         if is_before_start and not self.await_past(partial(self.step, step)):
             return
-        with self._moving_cursor():
+        with self._moving_cursor(keeps_rows=True):
             if not self.timeline.log.step(step):
                 self._warn_at_edge(step)
 
@@ -378,8 +378,11 @@ class SeekHandler(Handler):
             self.dialogs.warn("This is the end." if direction > 0 else "This is the start.")
 
     @contextmanager
-    def _moving_cursor(self) -> Iterator[None]:
-        """Stop playback and automatic positioning for a move by the user, then seek and paint."""
+    def _moving_cursor(self, *, keeps_rows: bool = False) -> Iterator[None]:
+        """Stop playback and automatic positioning for a move by the user, then seek and paint.
+
+        With `keeps_rows`, the move is among the rows on the screen, also after a slow playback.
+        """
         self._violation_pending = False
         self._seeking = None
         self._event_row_pending = False
@@ -391,6 +394,8 @@ class SeekHandler(Handler):
         selected = timeline.log.selection
         timeline.log.remember_place()
         timeline.halt()
+        if not keeps_rows:
+            timeline.cursor.forget_played_rows()
         self.slow_motion.is_going_to_arrival = False
         yield
         is_far = was_seeking or abs(timeline.log.seq - timeline.seq) > NEAR_ENTRIES
