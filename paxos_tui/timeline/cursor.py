@@ -303,6 +303,14 @@ class Cursor:
         self._origin = ViewCheckpoint(self._place, self._view, self._ladder, self._ladder_place)
         self._restore(checkpoint)
 
+    def take_over_playback(self, other: SlowPlayback | None) -> None:
+        """Go on with the slow playback of another cursor that is at the same event, if any."""
+        self.slow_playback = None
+        if other is not None:
+            self.begin_slow_playback()
+        if other is not None and self.slow_playback is not None:
+            self.slow_playback.take_over(other)
+
     def forget_played_rows(self) -> None:
         """End the slow playback, and return to the usual rows."""
         self.slow_playback = None

@@ -201,11 +201,18 @@ class PreviewingTimeline(RecordedTimeline):
         elif exact.missed:  # damage has stopped it, so the jump ends as it would have without
             self._show(exact)
             self._previewed.move(exact)
+        elif _played_seq(exact) != (played_seq := _played_seq(self.cursor)):
+            exact.forget_played_rows()  # its rows must have each try from the same event on
+            if played_seq == exact.place.entry.seq:
+                exact.begin_slow_playback()
+            elif played_seq is not None:
+                exact.go_to_event(played_seq)
         elif exact.place.entry.seq != self.seq:
             exact.go_to_event(self.seq)
         else:
             has_stayed = self.cursor.moves == self._moves_at_arrival
             exact.view.advance(self.view.now)  # playback may be between two events
+            exact.take_over_playback(self.cursor.slow_playback)
             self._show(exact, keeps_place=True)
             if has_stayed and self._previewed.move is Cursor.follow:
                 exact.follow()
@@ -316,6 +323,7 @@ class PreviewingTimeline(RecordedTimeline):
     def _show(self, cursor: Cursor, start: int = 0, *, keeps_place: bool = False) -> None:
         if not keeps_place:
             super().halt()
+            cursor.forget_played_rows()
         self.cursor = cursor
         self.player.cursor = cursor
         self.log.switch_cursor(cursor, start, keeps_selection=keeps_place)
@@ -324,3 +332,8 @@ class PreviewingTimeline(RecordedTimeline):
         if self._steps:
             self._steps = None
             self._exact.cancel_seek()
+
+
+def _played_seq(cursor: Cursor) -> int | None:
+    """Return the event from which a cursor's rows are those of a slow playback, if any."""
+    return cursor.played_from[0].entry.seq if cursor.played_from else None

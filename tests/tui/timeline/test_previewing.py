@@ -466,3 +466,25 @@ async def test_a_violation_is_announced_as_soon_as_it_is_found(entries, tmp_path
         await console.press("!")
         await console.until(lambda: isinstance(console.app.screen, ViolationScreen))
         assert not console.view.is_preview
+
+
+@pytest.mark.parametrize("is_paused", [False, True])
+def test_arrows_and_rows_of_a_slow_playback_go_on_through_the_change(path, is_paused) -> None:
+    timeline = jumped(path, "go_to_event", 2_000)
+    timeline.player.set_slow_motion(1.0)
+    timeline.player.toggle()
+    start = timeline.seq
+    while timeline.seq < start + 150 or not 0.3 < max(timeline.flights.values(), default=0) < 0.8:
+        timeline.play(0.25, lambda: False)
+    if is_paused:
+        timeline.player.toggle()
+
+    def picture():
+        return timeline.flights, [row.seq for row in timeline.log.lines() if row.seq > start]
+
+    before = picture()
+    assert timeline.view.is_preview
+    while timeline.view.is_preview:
+        timeline.work_once()
+    timeline.play(0.0, lambda: False)
+    assert picture() == before
