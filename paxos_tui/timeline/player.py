@@ -7,7 +7,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from paxos_engine.wire.pace import IDLE_RATE
+from paxos_engine.wire.pace import IDLE_RATE, Pace
 from paxos_tui.timeline.cursor import Cursor
 from paxos_tui.timeline.slow_playback import SlowPlayback
 
@@ -62,7 +62,7 @@ class TimelinePlayer:
         speed: the initial speed, one of `SPEEDS`.
 
     Attributes:
-        flight_seconds: the real seconds for which a message travels; 0 unless in slow motion.
+        speed: the speed without slow motion.
         skips_quiet_time: whether slow motion hurries to the next arrival, until `toggle`.
     """
 
@@ -70,12 +70,23 @@ class TimelinePlayer:
         self.cursor = cursor
         self.narration = narration
         self.speed = speed
-        self.flight_seconds = 0.0
+        self._flights_from: Pace | float = 0.0  # a live cluster's pace, or the user's choice
         self.skips_quiet_time = False
         self.playing = False
         self.stop_at: int | None = None  # the line of a violation, where playback stops
         self._clock = 0.0
         self._pause_left = 0.0  # seconds left of the current reading pause
+
+    @property
+    def flight_seconds(self) -> float:
+        """The real seconds for which a message travels; 0 unless in slow motion."""
+        source = self._flights_from
+        return source.flight_seconds if isinstance(source, Pace) else source
+
+    def follow(self, pace: Pace) -> None:
+        """Play as fast as a live cluster runs, until another speed is chosen."""
+        self._flights_from = pace
+        self.speed = 1.0
 
     def toggle(self) -> None:
         """Play, or pause."""
@@ -92,10 +103,10 @@ class TimelinePlayer:
         else:
             self.speed = SPEEDS[max(0, min(len(SPEEDS) - 1, at))]
 
-    def set_slow_motion(self, flight_seconds: float, speed: float = IDLE_RATE) -> None:
-        """Let each message travel for so long; with 0, play at `speed` without slow motion."""
-        self.flight_seconds = flight_seconds
-        self.speed = IDLE_RATE if flight_seconds else speed
+    def set_slow_motion(self, flight_seconds: float) -> None:
+        """Let each message travel for so long; with 0, play at the lowest of `SPEEDS`."""
+        self._flights_from = flight_seconds
+        self.speed = IDLE_RATE
         if not flight_seconds:
             self.cursor.forget_played_rows()
 
@@ -113,7 +124,7 @@ class TimelinePlayer:
             return False
         slow_playback = self.cursor.slow_playback
         seconds = self._consume_pause(seconds)
-        self._clock += seconds * self.speed
+        self._clock += seconds * (IDLE_RATE if slow_playback else self.speed)
         for _ in range(max_entries):
             following = self.cursor.peek()
             if following is None:

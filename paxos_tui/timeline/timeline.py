@@ -434,8 +434,8 @@ class Timeline:
         """Stop playback and skip the initial seek, because the user is moving the cursor."""
         self.is_opening = False
         self.cursor.slow_playback = None  # its rows end at the cursor
-        if self.follows and self.is_slow:  # the past plays as the present was seen
-            self.player.set_slow_motion(self.flight_seconds)
+        if self.pace and self.follows and self.is_slow:  # the past plays as the present was seen
+            self.player.follow(self.pace)
         if self.player.playing:
             self.player.toggle()
 

@@ -27,7 +27,7 @@ class SlowMotion(Handler):
         else:
             seconds = next_flight_seconds(pace.flight_seconds, steps)
             if seconds != pace.flight_seconds:
-                self.timeline.player.set_slow_motion(seconds, speed=1.0)
+                self.timeline.player.follow(pace)
                 pace.change(seconds, is_stopped=pace.is_stopped)
             self.dialogs.show_status(_describe_speed(seconds), seconds=MESSAGE_SECONDS, until=never)
             self.viewer.repaint()

@@ -268,6 +268,16 @@ async def test_the_past_plays_at_the_speed_at_which_the_present_was_left():
         assert console.last_message() == "Paused. Space will play at 0.5x speed."
 
 
+async def test_the_playback_has_no_speed_of_its_own_until_one_is_chosen():
+    async with slow_console() as console:
+        timeline = console.app.timeline
+        await console.press("up")
+        timeline.pace.change(4.0)
+        assert timeline.flight_seconds == 4
+        await console.press("plus")
+        assert (timeline.flight_seconds, timeline.pace.flight_seconds) == (2, 4)
+
+
 @pytest.mark.slow
 async def test_a_row_under_a_folded_load_travels_and_no_later_row_is_shown():
     async with open_console((80, 24), ClusterConfig(past_bytes=1 << 24)) as console:
