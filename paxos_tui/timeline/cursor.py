@@ -274,21 +274,24 @@ class Cursor:
         if self.step() and slow_playback is not None:
             for entry in self.index.entries_at(self._place):
                 slow_playback.apply(entry)
-            is_far = (
-                self.played_from
-                and self._place.line > self.played_from[0].line + MAX_PLAYED_ENTRIES
-            )
+            assert self.played_from is not None, "every slow playback has one"
+            is_far = self._place.line > self.played_from[0].line + MAX_PLAYED_ENTRIES
             if is_far and not slow_playback.flights:  # which may have losses yet to show
                 self._keep_played_rows(slow_playback.ladder)
         self.slow_playback = slow_playback
 
-    def begin_slow_playback(self) -> None:
-        """Set `slow_playback`. If the rows are ahead of the cursor, seek here anew instead."""
+    def begin_slow_playback(self, shown: SlowPlayback | None = None) -> None:
+        """Set `slow_playback`. If the rows are ahead of the cursor, seek here anew instead.
+
+        `shown` is that of another cursor with the same played rows, whose arrows go on.
+        """
         line = self._place.line
         if self.played_from and self.played_from[0].line <= line:
             start, first_rows = self.played_from
             _, ladder = self._read_rows(start, first_rows.copy(), line)
             self.slow_playback = SlowPlayback(ladder, self._view.now)
+            if shown is not None:
+                self.slow_playback.take_over(shown)
             return
         if self._ladder_place.line == line:
             self.slow_playback = SlowPlayback(self._ladder.copy(), self._view.now)
@@ -302,14 +305,6 @@ class Cursor:
         self._set_target("the start of the playback", lambda: line)
         self._origin = ViewCheckpoint(self._place, self._view, self._ladder, self._ladder_place)
         self._restore(checkpoint)
-
-    def take_over_playback(self, other: SlowPlayback | None) -> None:
-        """Go on with the slow playback of another cursor that is at the same event, if any."""
-        self.slow_playback = None
-        if other is not None:
-            self.begin_slow_playback()
-        if other is not None and self.slow_playback is not None:
-            self.slow_playback.take_over(other)
 
     def forget_played_rows(self) -> None:
         """End the slow playback, and return to the usual rows."""

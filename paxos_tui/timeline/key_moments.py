@@ -14,13 +14,18 @@ KEY_SECONDS: Final = 0.1
 
 _FAULTS: Final = frozenset((*DOWN_OR_UP, ev.FaultsChanged, ev.NewDisk, ev.WrittenOff))
 
-_KEYS_FOR_MANY: Final = {ev.Lost: "L", ev.Recovered: "r", ev.Resumed: "r", ev.Restarted: "r"}
-"""The events that one key causes at several nodes."""
+_RECOVERIES: Final = frozenset((ev.Recovered, ev.Resumed, ev.Restarted))
 
 
 def is_from_outside(event: ev.Event) -> bool:
     """Return whether an event is a fault, or says that the user has caused it."""
     return type(event) in _FAULTS or getattr(event, "reason", "") == ev.BY_USER
+
+
+def _may_share_key(first: ev.Event, second: ev.Event) -> bool:
+    """Return whether two events from outside are of one kind. Only a fault has a key to itself."""
+    kinds = {type(first), type(second)}
+    return kinds <= _RECOVERIES or (len(kinds) == 1 and not kinds <= _FAULTS)
 
 
 class KeyMoments:
@@ -34,8 +39,7 @@ class KeyMoments:
     def add(self, entry: Entry, ladder: Ladder, *, is_real_time: bool) -> bool:
         """Note an event from outside, which `ladder` has; return whether it continues a key."""
         previous, self._previous = self._previous, entry
-        key = _KEYS_FOR_MANY.get(type(entry.event))
-        if previous is None or key is None or key != _KEYS_FOR_MANY.get(type(previous.event)):
+        if previous is None or not _may_share_key(previous.event, entry.event):
             return False
         seconds = KEY_SECONDS if is_real_time else 0.0
         if is_real_time and ladder.is_slow:  # the clock crawls while messages travel

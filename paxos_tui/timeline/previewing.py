@@ -212,7 +212,9 @@ class PreviewingTimeline(RecordedTimeline):
         else:
             has_stayed = self.cursor.moves == self._moves_at_arrival
             exact.view.advance(self.view.now)  # playback may be between two events
-            exact.take_over_playback(self.cursor.slow_playback)
+            exact.slow_playback = None
+            if self.cursor.slow_playback:
+                exact.begin_slow_playback(self.cursor.slow_playback)
             self._show(exact, keeps_place=True)
             if has_stayed and self._previewed.move is Cursor.follow:
                 exact.follow()

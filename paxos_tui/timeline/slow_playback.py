@@ -47,7 +47,7 @@ class SlowPlayback:
         ladder.show_each_try()
         ladder.forget_ends()
         self.ladder = ladder
-        self._now = 0.0  # the time on the screen, counted in flights
+        self._now: float = 0.0  # the time on the screen, counted in flights
         self._flights: dict[str, _Flight] = {}  # by message id, oldest first
         self._losses: dict[str, Entry] = {}  # by message id; shown when the flight ends
         for message in sorted(_just_sent(ladder, start), key=attrgetter("seq")):
