@@ -234,6 +234,8 @@ def _label(
     if not view.known_by(instance) and not view.is_incomplete(instance):
         remark = "chosen, but no leader knows"
         paint = "fault"
+    elif not view.known_by(instance) and view.is_preview:
+        remark = "no leader seen to know"
     elif outage:
         remark = outage
     elif found := _found_by(view, instance) or finder:

@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from paxos_engine import ClusterConfig, Entry, TraceFile, instance_of
-from paxos_engine.roles.events import Skipped, Synced
+from paxos_engine.roles.events import Learned, Skipped, Synced
 from paxos_engine.trace.recording import files
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_tui.console.actions import works_in_preview
@@ -267,6 +267,20 @@ async def test_an_ordinary_preview_has_unmarked_rows_and_states(monkeypatch, tmp
         rows = [row for row in console.ladder() if "accept" in row]
         assert rows
         assert all("╎" in row and "✗" not in row and row.endswith("?") for row in rows)
+
+
+async def test_a_value_that_no_leader_is_seen_to_know_is_marked(monkeypatch, tmp_path) -> None:
+    shrink_previews(monkeypatch)
+    entries = lasting_run("failed", commands=8)
+    last = max(it.event.instance for it in entries if type(it.event) is Learned)
+    learned = next(it for it in entries if type(it.event) is Learned and it.event.instance == last)
+    async with open_held(save(tmp_path / "run.jsonl", entries)) as console:
+        await console.press("#")
+        await console.type(f"event {learned.seq - 1}")
+        assert console.view.is_preview
+        assert lines_of(console.pane("instances"))[-1].endswith("no leader seen to know ?")
+        console.app.timeline.release()
+        await console.wait_for_text("chosen, but no leader knows")
 
 
 async def test_a_pane_that_declares_nothing_is_left_out(path, monkeypatch) -> None:
