@@ -18,14 +18,15 @@ from paxos_engine.roles.events import (
     Event,
     Lost,
     Skipped,
+    TimerSet,
     ValueChosen,
 )
 
 type InputPosition = tuple[int, int]
 """A block's number, and how many of one node's inputs in that block lie before the position."""
 
-_TRAILING: Final = (ValueChosen, Lost, Delayed, Duplicated)
-"""The events that the vote counter and the network add to the end of a turn."""
+_TRAILING: Final = (ValueChosen, Lost, Delayed, Duplicated, TimerSet)
+"""The events that the network and other parts of the driver add to the end of a turn."""
 
 
 class Hole(Exception):

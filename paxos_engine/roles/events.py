@@ -639,6 +639,20 @@ class SlowMotion(Event, frozen=True):
     over: bool = False
 
 
+class TimerSet(Event, frozen=True):
+    """A follower's election timer has changed. Only a console's own cluster reports this.
+
+    `action` is `pre-vote`, `asks again` (while that lacks a quorum), `claim`, or `new try` (the
+    pre-vote after a lost claim). It is empty if there is no timer, or a load moves it too often.
+    """
+
+    name: ClassVar[str] = "timer_set"
+    action: str
+    acts_at: float  # when, unless it hears a primary
+    expires_at: float
+    length: float  # when fully wound up
+
+
 class Entry(Struct, frozen=True, gc=False):
     """An event stamped with its sequence number, the seconds since start, and its node."""
 

@@ -35,6 +35,7 @@ from paxos_engine.runtime.observers import Observers
 from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.shutdown import close_nodes
 from paxos_engine.runtime.submissions import CLIENT, Submissions
+from paxos_engine.runtime.timer_reports import TimerReports
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.runtime.waits import WaitGuard
 from paxos_engine.runtime.writeoffs import WriteOffs
@@ -47,6 +48,8 @@ from paxos_engine.wire.pace import Pace
 
 class Assembly:
     """The network, disks, nodes, threads and observers behind a `Cluster`, connected."""
+
+    timer_reports: dict[str, TimerReports] | None = None  # by leader; only a console wants them
 
     def __init__(self, config: ClusterConfig, clock: Callable[[], float], runner: Runner) -> None:
         self._config = config
@@ -256,6 +259,8 @@ class Assembly:
         self.histories.notify(name)
         self._leader_checks.note(self.running[name])
         leader = self.histories.leader(name)
+        if self.timer_reports is not None:
+            self.timer_reports[name].after_turn(leader)
         self.failures.check_leader(leader)
         if self.failures.may_await_leaders(leader):
             self._warn_of_absent_leaders(leader)

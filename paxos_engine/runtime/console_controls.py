@@ -5,6 +5,7 @@ from functools import partial
 from paxos_engine.node.inputs import Call
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.runtime.cluster import Cluster
+from paxos_engine.runtime.timer_reports import TimerReports
 
 
 class ConsoleControls:
@@ -17,6 +18,12 @@ class ConsoleControls:
     def __init__(self, cluster: Cluster) -> None:
         self._parts = cluster._parts  # noqa: SLF001 - so that `Cluster` needs no public name for it
         self.pace = self._parts.pace
+
+    def report_timers(self) -> None:
+        """Put the leaders' election timers into the trace from now on."""
+        publish = self._parts.trace.publish
+        leaders = self._parts.leaders
+        self._parts.timer_reports = {name: TimerReports(publish, self.pace) for name in leaders}
 
     def lose_flights(self) -> bool:
         """Lose every message that travels or is delayed; return whether there is any."""

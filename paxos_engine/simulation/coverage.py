@@ -15,7 +15,7 @@ from paxos_engine.simulation.phases import PHASES, PhaseTracker
 from paxos_engine.simulation.plan import PlannedFault
 from paxos_engine.simulation.swarm import KINDS as FAULTS
 
-_ONLY_IN_REAL_RUNS: Final = (ev.Overflowed, ev.Waiting, ev.TurnsTaken, ev.SlowMotion)
+_ONLY_IN_REAL_RUNS: Final = (ev.Overflowed, ev.Waiting, ev.TurnsTaken, ev.SlowMotion, ev.TimerSet)
 _NOT_EXPECTED: Final = (ev.Refused, ev.Skipped, ev.Violation, ev.SentOwn, *_ONLY_IN_REAL_RUNS)
 
 EVENTS: Final = tuple(event.name for event in ev.ALL_EVENTS if event not in _NOT_EXPECTED)

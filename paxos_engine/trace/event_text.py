@@ -60,6 +60,7 @@ SENTENCES: Final = {
     "delayed": "has not received {message} from {from_} yet|: it is {delay}",
     "overflow": "loses {count} of its datagrams|: its receive buffer is full",
     "timer": "handles a timer",
+    "timer_set": "updates its election timer",
     "prepared": "begins phase 1| under {number}{for_instances}| ({reason})",
     "proposed": "proposes " + _PROPOSAL + "{grounds}",
     "accepted": "accepts " + _PROPOSAL,

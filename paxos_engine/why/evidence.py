@@ -21,7 +21,7 @@ from paxos_engine.why.wording import Wording, departs_from_rules
 type Proposal = tuple[ev.Entry, ev.Proposed]
 """A `Proposed` event with its entry."""
 
-_NOT_INDEXED: Final = frozenset({ev.Sent, ev.Delivered, ev.Lost, ev.TimerRanOut})
+_NOT_INDEXED: Final = frozenset({ev.Sent, ev.Delivered, ev.Lost, ev.TimerRanOut, ev.TimerSet})
 
 
 class CountedVote(NamedTuple):

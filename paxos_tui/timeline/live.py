@@ -24,7 +24,9 @@ class LiveTimeline(Timeline):
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past
         if self._local_cluster is not None:
-            self.pace = ConsoleControls(self._local_cluster).pace
+            controls = ConsoleControls(self._local_cluster)
+            controls.report_timers()
+            self.pace = controls.pace
             self.log.pace = self.pace
 
     @property

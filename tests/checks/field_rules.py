@@ -255,7 +255,8 @@ HARMLESS: dict[str, dict[str, str]] = {
 
 HARMLESS_SUBJECTS = {
     DISPLAY: (
-        "chosen, gap_found, gap_filled, catch_up, waiting, session, turns, violation, slow_motion"
+        "chosen, gap_found, gap_filled, catch_up, waiting, session, turns, violation, slow_motion,"
+        " timer_set"
     ),
     PROGRESS: (
         "timer, retried, suspected, yielded, silent, heartbeat, promise_dropped,"

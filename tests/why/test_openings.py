@@ -227,6 +227,7 @@ UNSIMULATED = (
     ev.Skipped(5),
     ev.TurnsTaken(b""),
     ev.SlowMotion(),
+    ev.TimerSet("pre-vote", 0.8, 1.0, 0.5),
     ev.Violation("at most one value is chosen", ()),
 )
 

@@ -210,6 +210,10 @@ class Election:
         """Whether `suspect_at` was set from outside, as the user does to force a claim."""
         return self.suspect_at != self._scheduled_at
 
+    def has_lost_claim(self) -> bool:
+        """Return whether this leader has given way, and has heard no primary since."""
+        return self._failed_claims > 0
+
     def set_timer(self, deadline: float) -> None:
         """Suspect the primary at `deadline`."""
         self.suspect_at = deadline

@@ -15,7 +15,7 @@ that begins late still lasts its usual time, and a candidate listens briefly aft
 import math
 import random
 from enum import Enum
-from typing import Final
+from typing import Final, NamedTuple
 
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.leading.election import GRACE, Election
@@ -41,6 +41,14 @@ class Recheck(Enum):
     UNDECIDED = "undecided"
     CONFIRMED = "confirmed"
     VETOED = "vetoed"
+
+
+class ElectionTimer(NamedTuple):
+    """What a follower does next unless it hears a primary, and when; see the event `TimerSet`."""
+
+    action: str
+    acts_at: float
+    expires_at: float
 
 
 class PreVotePoll:
@@ -80,6 +88,16 @@ class PreVotePoll:
     def _is_open(self) -> bool:
         """Whether a poll runs. Any sign of a primary moves the election timer, and so ends it."""
         return self._polled_deadline == self._election.suspect_at
+
+    def describe_timer(self) -> ElectionTimer:
+        """Return the election timer, as it stands with the replies so far."""
+        election = self._election
+        expires_at = election.suspect_at
+        if (ask_at := self.ask_at) < math.inf:
+            action = "new try" if election.has_lost_claim() else "pre-vote"
+            return ElectionTimer(action, ask_at, expires_at)
+        lacks_replies = self._is_open and not self._has_quorum(expires_at)
+        return ElectionTimer("asks again" if lacks_replies else "claim", expires_at, expires_at)
 
     def on_history_restored(self) -> None:
         """Record that the cluster is not new, although this leader has never used a round."""

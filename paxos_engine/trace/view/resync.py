@@ -43,6 +43,7 @@ def invalidate(node: NodeView) -> None:
         node.phase = UNSEEN
         node.role_seen = False
         node.silent = None
+        node.timer = None
         node.fetched = None
         node.applied = None
         node.items.clear()
