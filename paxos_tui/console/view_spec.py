@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.restrictions import FOREIGN_FAULTS, refusal
 from paxos_tui.course.detect import as_lesson
+from paxos_tui.picture.timers import has_timers
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
@@ -62,6 +63,7 @@ class ViewSpec(NamedTuple):
     has_narration: bool = False
     has_votes: bool = False  # a scenario shows the lab's state rows, not heartbeats and the chart
     has_gaps: bool = True  # a scenario needs the rows of that pane until it has a gap
+    has_timers: bool = False  # only slow motion repaints often enough to keep them true
     has_page: bool = False  # of a lesson
     has_task: bool = False  # of a lesson
     has_log: bool = True
@@ -95,6 +97,7 @@ class ViewSpec(NamedTuple):
             "-recorded": self.has_progress,
             "-told": self.has_narration,
             "-votes": self.has_votes,
+            "-timers": self.has_timers,
             "-no-gaps": not self.has_gaps,
             "-lesson": self.has_page or self.has_task,
             "-reading": self.has_page,
@@ -139,6 +142,7 @@ def _run_spec(timeline: Timeline) -> ViewSpec:
         has_narration=narrated is not None,
         has_votes=has_votes,
         has_gaps=narrated is None or bool(timeline.view.gap_ranges),
+        has_timers=timeline.flight_seconds > 0 and has_timers(view),
     )
 
 

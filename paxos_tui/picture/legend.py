@@ -78,6 +78,18 @@ STATUS: Final = {
 }
 """The meaning of each status label in the column headers."""
 
+TIMERS: Final = {
+    "██▌_": "a follower's election timer: it runs down, and each heartbeat winds it up",
+    "?": "the timer is not known, as when a heavy load moved it too often to be recorded",
+    "●──▶": "a heartbeat has just gone from ● to each ▶ or ◀. The other nodes did not get it",
+    "▶2": "while several leaders send heartbeats: this one came from L2",
+    "pre-vote": "then it asks the acceptors whether they still hear a primary",
+    "asks again": "too few have answered so far, so it will repeat the question",
+    "claim": "enough acceptors hear no primary, so it will start phase 1",
+    "new try": "it has given way to a rival, and waits a random time before its next pre-vote",
+}
+"""The signs and words of the timers in slow motion."""
+
 MARKS: Final = {
     "failure": "third row: a node failed",
     "recovery": "a node recovered, or a partition ended",
@@ -219,7 +231,7 @@ def meanings(word: str) -> list[str]:
     found: list[str | None] = [meaning(word), raft and f"In Raft: {raft}."]
     glyphs = {getattr(GLYPHS, name): text for name, (_, text) in LEGEND.items()}
     glyphs |= {GLYPHS.left: glyphs[GLYPHS.right], GLYPHS.flying_left: glyphs[GLYPHS.flying_right]}
-    found += [glyphs.get(word), NOTATION.get(word)]
+    found += [glyphs.get(word), NOTATION.get(word), TIMERS.get(word)]
     found += [pane.get(word.lower()) for pane in HEADINGS.values()]
     for full in STATUS:
         if word.lower() == full.lower():

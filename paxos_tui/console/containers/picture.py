@@ -19,6 +19,7 @@ from paxos_tui.console.widgets.instances import Instances
 from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.sizing import Stack
+from paxos_tui.console.widgets.timer_line import TimerLine
 from paxos_tui.console.widgets.welcome import WelcomePane
 from paxos_tui.picture.columns import (
     Columns,
@@ -68,6 +69,7 @@ class Picture(Stack):
         self.instances = Instances("instances")
         self.instances.glyphs = glyphs
         self._activity = ActivityStrip(glyphs)
+        self._timer_line = TimerLine()
         self._gap_summary = GapSummary()
         self._ladder = ladder
         self._lab = lab
@@ -84,6 +86,7 @@ class Picture(Stack):
         with Horizontal(id="overview"):
             yield self.heads
             yield self._activity
+        yield self._timer_line
         yield self._lab.acceptors
         yield self._playback.faults
         yield self.instances
@@ -137,6 +140,8 @@ class Picture(Stack):
     def show(self, timeline: Timeline, spec: ViewSpec, columns: Columns, marked_node: str) -> None:
         """Update the headers, the chart and the gaps, and give the instance table its run."""
         self.heads.show(timeline.view, columns, marked_node, self._glyphs, spec)
+        if spec.has_timers:
+            self._timer_line.show(timeline.view, columns, self._glyphs)
         self._share_height(timeline, spec)
         self._activity.show(timeline)
         self._gap_summary.show(timeline)

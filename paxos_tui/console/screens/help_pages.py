@@ -14,8 +14,17 @@ from paxos_tui.console.widgets.paint import COLOURS
 from paxos_tui.course import guide
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.session import LessonSession
-from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
+from paxos_tui.picture.legend import (
+    HEADINGS,
+    LEGEND,
+    NOTATION,
+    STATUS,
+    TIMERS,
+    activity_legend,
+    status,
+)
 from paxos_tui.picture.parts import Glyphs, Part
+from paxos_tui.picture.timers import has_timers
 from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import Timeline
 
@@ -208,7 +217,10 @@ def _signs(timeline: Timeline, glyphs: Glyphs) -> Iterator[Section]:
     ]
     yield Section("signs", drawn)
     heads = {**HEADINGS["heads"], **{word: status(word) for word in STATUS}}
-    for title, table in (("words", NOTATION), ("under the name of a node", heads)):
+    tables = {"words": NOTATION, "under the name of a node": heads}
+    if has_timers(timeline.latest):
+        tables["timers, in slow motion"] = TIMERS
+    for title, table in tables.items():
         yield Section(title, [(Part(word, "strong"), text) for word, text in table.items()])
     if timeline.has_clock:
         yield Section("activity", activity_legend(glyphs))

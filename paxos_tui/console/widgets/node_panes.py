@@ -88,6 +88,7 @@ class NodePanes(Drawn, can_focus=True):
             has_elections=spec.has_elections,
             has_phases=spec.has_phases,
             has_times=spec.has_times and not spec.has_one_instance,
+            has_timers=spec.has_timers,
         )
         spare = [box for box in boxes if not box.name]
         self._panes = {box: [PaneLine()] * box.height for box in spare}

@@ -21,6 +21,7 @@ from paxos_tui.picture.nodes.instances import fit_runs, instance_lines, span_tex
 from paxos_tui.picture.nodes.line import PaneLine, first_fitting, leader_paint, number_part, padded
 from paxos_tui.picture.nodes.messages import message_lines
 from paxos_tui.picture.parts import Glyphs, Part, clipped, width_of
+from paxos_tui.picture.timers import may_follow, pane_heartbeat, pane_timer
 from paxos_tui.text import counted
 
 MIN_BEATS: Final = 3
@@ -51,6 +52,7 @@ class PanePainter:
         has_elections: False shows each leader as a proposer, without gaps.
         has_phases: False shows no phase, which a user's own proposer does not tell.
         has_times: whether messages have a time.
+        has_timers: whether election timers and single heartbeats are drawn, for slow motion.
     """
 
     def __init__(
@@ -61,12 +63,14 @@ class PanePainter:
         has_elections: bool = True,
         has_phases: bool = True,
         has_times: bool = True,
+        has_timers: bool = False,
     ) -> None:
         self._view = view
         self._glyphs = glyphs
         self._has_elections = has_elections
         self._has_phases = has_phases
         self._has_times = has_times
+        self._has_timers = has_timers
         self._clock = heartbeat_clock(view)
         self._runs = {node.name: runs_of(view, node) for node in (*view.leaders, *view.acceptors)}
         self._contested = set(self._find_contested())
@@ -77,7 +81,9 @@ class PanePainter:
         """Return exactly `height` lines of at most `width` cells."""
         hears = self._acceptors_heard(node, width)
         gaps = self._gap_line(node, width)
-        rows = self._share_rows(node, height - 1, has_hears=bool(hears), has_gaps=bool(gaps))
+        timer = self._timer_line(node, width)[: height - 1]
+        free = height - 1 - len(timer)
+        rows = self._share_rows(node, free, has_hears=bool(hears), has_gaps=bool(gaps))
         top = hears[: rows["hears"]]
         if rows["instances"]:
             runs = fit_runs(self._runs[node.name], rows["instances"], self._contested)
@@ -85,6 +91,7 @@ class PanePainter:
             top += [self._with_doubt(node, line, width) for line in lines] if self._doubt else lines
         messages = self._message_lines(node, rows["messages"], width)
         body = [
+            *timer,
             *padded(top, rows["hears"] + rows["instances"]),
             *gaps[: rows["gaps"]],
             *padded(messages, rows["messages"]),
@@ -197,6 +204,8 @@ class PanePainter:
             elif not node.is_primary:
                 ways = (" hears no primary", " no heartbeat")
                 parts = [Part(text, "fault") for text in ways if len(text) <= width][:1]
+        if self._has_timers:
+            parts = pane_heartbeat(self._view, node, self._glyphs, width) or parts
         if width_of(parts) > width:
             parts = []
         beats = min(MAX_BEATS, width - width_of(parts) - 1)
@@ -232,6 +241,12 @@ class PanePainter:
         texts = (names, counted(len(heard), "acceptor"), str(len(heard)))
         ways = [[Part(f" hears {text}"), verdict, *self._doubt] for text in texts]
         return [PaneLine(first_fitting(ways, width))]
+
+    def _timer_line(self, node: NodeView, width: int) -> list[PaneLine]:
+        """Return the line with a follower's election timer, in slow motion."""
+        if not (self._has_timers and may_follow(node)):
+            return []
+        return [PaneLine(pane_timer(node, self._view.now, width))]
 
     def _gap_line(self, node: NodeView, width: int) -> list[PaneLine]:
         """Return the line on a leader's oldest open gap, or else on its latest."""
