@@ -53,6 +53,7 @@ from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.settings import Settings
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
+from paxos_tui.console.terminal_cursor import CursorPlacingApp
 from paxos_tui.console.textual_private.app import CrashReportingApp
 from paxos_tui.console.textual_private.compositor import (
     paint_without_delay,
@@ -91,7 +92,7 @@ ON_ANY_SCREEN: Final = ("look.screenshot", "look.redraw")
 """The actions that also work while a dialog is open, such as that of a violation."""
 
 
-class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
+class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
     """The console for a running cluster, a recording or a scenario.
 
     Args:

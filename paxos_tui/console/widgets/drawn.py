@@ -9,7 +9,7 @@ from rich.segment import Segment
 from rich.style import Style
 from textual.color import Color
 from textual.filter import LineFilter
-from textual.geometry import Region, Size
+from textual.geometry import Offset, Region, Size
 from textual.strip import Strip
 
 from paxos_engine.trace.view.resync import NOT_READ
@@ -163,6 +163,11 @@ class Drawn(Painter, CachingWidget):
     def drawable_size(self) -> Size:
         """Return the size of the drawable area."""
         return self.size
+
+    def selected_cell(self) -> Offset | None:
+        """Return where the painted selection begins in the content, if there is one."""
+        marked = [y for y, line in self._drawn.items() if line.under_cursor]
+        return Offset(0, min(marked)) if marked else None
 
     def refresh_changed(self) -> None:
         """Refresh the lines whose content differs from the last paint."""

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from textual import events
+from textual.geometry import Offset
 
 from paxos_engine import Header
 from paxos_engine.scenarios.single import VALUES
@@ -44,6 +45,7 @@ class LessonPane(Drawn):
     _max_lines = 1
     _margin = Part("")
     _is_quoted = True
+    _marked = 0  # the number of the answer under the cursor
 
     @property
     def has_more(self) -> bool:
@@ -87,6 +89,7 @@ class LessonPane(Drawn):
         width = max(20, min(MAX_TEXT_WIDTH, self.screen.size.width - margins))
         paragraphs = [] if self.is_blank else list(session.paragraphs())
         self._max_lines = max(2, max_lines)
+        self._marked = session.marked
         # The signs in the built-in text have to follow those of the picture into ASCII.
         self._is_quoted = not session.course.is_built_in
         if (paragraphs, width, max_lines) != self._content:
@@ -111,6 +114,11 @@ class LessonPane(Drawn):
             return DrawnLine()
         text = Quoted(line.text) if self._is_quoted else line.text
         return DrawnLine((self._margin, Part(text, line.paint)))
+
+    def selected_cell(self) -> Offset | None:
+        """Return where the marked answer begins, if it is in sight."""
+        shown = self._lines[self._top : self._top + self._max_lines] if self._marked else ()
+        return next((Offset(0, y) for y, it in enumerate(shown) if it.answer == self._marked), None)
 
     def on_click(self, event: events.Click) -> None:
         """Give the answer under the mouse, or show more of a long text."""

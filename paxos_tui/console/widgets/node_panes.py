@@ -5,6 +5,7 @@ from typing import ClassVar, Final, NamedTuple
 
 from textual import events
 from textual.binding import BindingType
+from textual.geometry import Offset
 
 from paxos_engine import ClusterView
 from paxos_tui.console.view_spec import ViewSpec
@@ -151,6 +152,13 @@ class NodePanes(Drawn, can_focus=True):
             return PaneLine()
         box, index = place
         return self._panes[box][index]
+
+    def selected_cell(self) -> Offset | None:
+        """Return where the cursor's line begins, which may be a pane's title."""
+        if (place := self._cursor_place()) is None:
+            return None
+        box, index = place
+        return Offset(box.x, len(self._heading) + box.y + index)
 
     def _places(self) -> list[tuple[Box, int]]:
         """Return the lines with text, pane after pane."""

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from typing import Self
 
 from textual import events
+from textual.geometry import Offset
 from textual.strip import Strip
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
@@ -29,6 +30,14 @@ class FilterableOptionList(OptionList):
     def render_line(self, y: int) -> Strip:
         """Return a line, marked with the generation of its options."""
         return super().render_line(y).apply_meta({"generation": self._generation})
+
+    def selected_cell(self) -> Offset | None:
+        """Return where the highlighted option begins in the content, if it is in sight."""
+        for y in range(self.size.height):
+            options = {it.style.meta.get("option", -1) for it in self.render_line(y) if it.style}
+            if self.highlighted in options:
+                return Offset(0, y)
+        return None
 
     def on_click(self, event: events.Click) -> None:
         """Keep a click on an outdated row from `OptionList`."""

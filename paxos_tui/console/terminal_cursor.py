@@ -1,0 +1,42 @@
+"""Keeps the terminal's hidden cursor on the selection: screen readers and magnifiers follow it."""
+
+from collections.abc import Iterator
+
+from textual.app import App
+from textual.geometry import Offset
+from textual.widgets import Input
+
+from paxos_tui.console.widgets.drawn import Drawn
+from paxos_tui.console.widgets.options import FilterableOptionList
+
+_List = Drawn | FilterableOptionList
+
+
+class CursorPlacingApp(App[None]):
+    """Works out `cursor_position`, to which Textual moves the cursor after each paint."""
+
+    @property
+    def cursor_position(self) -> Offset:
+        """A prompt's own cursor, the selected row, or else the corner of what has the focus."""
+        focused = self.focused
+        if isinstance(focused, Input):
+            return focused.cursor_screen_offset
+        for widget in self._lists_with_keys():
+            cell = widget.selected_cell()
+            if cell is not None and widget.is_on_screen:
+                return widget.content_region.offset + cell
+        return focused.content_region.offset if focused else Offset()
+
+    @cursor_position.setter
+    def cursor_position(self, position: Offset) -> None:
+        """Ignore what a prompt sets, which is outdated once it has moved or closed."""
+
+    def _lists_with_keys(self) -> Iterator[_List]:
+        """Yield the focused list. A menu and the lab's moves get the keys without the focus."""
+        if isinstance(self.focused, _List):
+            yield self.focused
+        elif self.focused is not None:
+            return
+        for widget in self.screen.walk_children():
+            if isinstance(widget, _List) and not widget.can_focus:
+                yield widget
