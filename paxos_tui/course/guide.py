@@ -81,7 +81,7 @@ SIGNS: Final = (
     Entry("■", "The leader knows what is chosen", Feature.INSTANCE_TABLE),
     Entry("◇", "The leader lacks this instance; a later one is in use", Feature.INSTANCE_TABLE),
     Entry("△", "The node holds another value", Feature.INSTANCE_TABLE),
-    Entry("X?", "X has votes, but no quorum under one number", Feature.INSTANCE_TABLE),
+    Entry("X?", "X is proposed, but has no quorum under one number", Feature.INSTANCE_TABLE),
     Entry("JOINING", "The node has a new disk, and does not vote yet", Feature.NEW_DISKS),
     Entry("rejoin", "A request: let my new disk take part", Feature.NEW_DISKS),
     Entry("admit", "The primary lets a new disk take part", Feature.NEW_DISKS),

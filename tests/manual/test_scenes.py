@@ -45,7 +45,7 @@ def test_the_page_has_the_textbook_scenes():
 @pytest.mark.slow
 @pytest.mark.parametrize("name", RECIPES)
 async def test_a_recipe_leads_to_what_it_promises(name, monkeypatch, virtual_time):
-    """What is quoted is text to type, a row to go to, keys, a sign, or words to await in the log."""
+    """What is quoted is text to type, a row to go to, keys, a sign, or words of the log."""
     use_virtual_time(monkeypatch, virtual_time)
     async with open_console((80, 24), ClusterConfig(past_bytes=1 << 24)) as console:
         for before, quoted, after in STEP.findall(spelled_out(name)):

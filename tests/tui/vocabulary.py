@@ -32,7 +32,7 @@ TERMS: Final = {
     **{sign: sign for sign in SIGNS},
     **KEYS,
     "SAFE": "SAFE",
-    r"X\?  open": r"X\? has votes",
+    r"X\?  open": r"X\? is proposed",
     r"\d/\d": "2/3 means",
     r"\([XY]\)": r"\(X\) is",
     r"\*": r"\* marks",
