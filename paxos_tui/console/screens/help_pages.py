@@ -59,11 +59,11 @@ _MOVES: Final = {
 MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
     Mode.CLUSTER: {
         "s": "Submit a value; w starts or stops a steady load",
-        "1": "Fail an acceptor; again: recover it",
-        "p": "Fail the primary; again: recover it",
+        "1 p": "Fail an acceptor, or the primary; again: recover it",
         "r": "Recover every node",
         "a": "Switch the adversary on or off: it loses and delays messages",
         "-": "Slow motion: see the messages travel; space stops, + is faster",
+        ". L %": "In slow motion: step, lose what is in flight, start a duel",
         "G": "Make a gap, and step through its filling",
         "up down": "Step through the message log; end returns to the present",
         **_LOOKING,
@@ -148,9 +148,9 @@ def _start(timeline: Timeline) -> Iterator[Section]:
     yield Section("Paxos in six lines", [(Part(""), line) for line in INTRO])
     spec = view_spec(timeline)
     keys = [
-        (shown_key(timeline, key), text)
-        for key, text in MAIN_KEYS[spec.mode].items()
-        if key not in spec.omitted_keys
+        (" ".join(shown_key(timeline, key) for key in row.split()), text)
+        for row, text in MAIN_KEYS[spec.mode].items()
+        if spec.omitted_keys.isdisjoint(row.split())
     ]
     yield _key_section(f"keys for {_PLACES[spec.mode]}", keys[:MAX_MAIN_KEYS])
 

@@ -44,8 +44,15 @@ async def test_the_first_page_fits_80x24_and_leads_to_the_others(is_live, monkey
 
 def test_the_first_page_names_only_keys_that_exist() -> None:
     keys = {action.key_label for action in (*ACTIONS, *LAB_ACTIONS)}
-    of_widgets = {"up down", "home end", "arrows", "digits", "tab", "escape"}
-    assert {key for mode in Mode for key in MAIN_KEYS[mode]} <= keys | of_widgets
+    of_widgets = {"up", "down", "arrows", "digits", "tab", "escape"}
+    named = {key for mode in Mode for row in MAIN_KEYS[mode] for key in row.split()}
+    assert named <= keys | of_widgets
+
+
+def test_the_first_page_names_the_keys_of_slow_motion_and_loses_no_other(monkeypatch) -> None:
+    monkeypatch.setattr(RecordedTimeline, "is_live", True)
+    keys = " ".join(key for key, _ in rows(timeline_of("fresh"), "start"))
+    assert keys == "s 1-5 p r a - . L % G up down @ T enter tab :"
 
 
 def test_no_page_lists_a_key_twice_and_no_key_is_bound_twice() -> None:
