@@ -100,7 +100,7 @@ def test_the_installed_console_opens_on_a_terminal_in_a_theme_that_ships(
         terminal.expect(" is primary.")
         terminal.expect_raw(b"48;2;250;250;247")
         terminal.type("sfrom a wheel\r")
-        terminal.expect("from a wheel -> ordered, in #")
+        terminal.expect("from a wheel -> chosen, in #")
         terminal.type("q")
         assert terminal.read_until_exit() == 0
     assert not list(tmp_path.iterdir())

@@ -166,3 +166,11 @@ async def test_a_lab_says_ordered_for_a_command_from_before_it_began():
         await console.type("heal")
         await console.keys("space")
         await console.wait_for_text("reply #3 ordered")
+
+
+async def test_plain_text_is_answered_as_chosen_and_keeps_its_result():
+    async with open_console() as console:
+        await console.submit("x")
+        await console.wait_for_status("x -> ")
+        assert console.last_message() == "x -> chosen, in #2. As plain text, it changes no key."
+        assert [answer.result for answer in console.view.answers] == ["ordered"]

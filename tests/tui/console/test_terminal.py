@@ -131,7 +131,7 @@ def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_con
         terminal.child.send_signal(signal.SIGSTOP)
         terminal.child.send_signal(signal.SIGCONT)
         terminal.type("sgoes on\r")
-        terminal.expect("goes on -> ordered, in #")
+        terminal.expect("goes on -> chosen, in #")
         begun = terminal.raw.count(ALTERNATE_SCREEN)
         terminal.type("\x1a")  # no shell could have it go on: it does so by itself
         terminal.expect_raw(ALTERNATE_SCREEN, begun + 1)  # what is typed before that is lost

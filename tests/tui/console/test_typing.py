@@ -157,7 +157,7 @@ async def test_a_line_end_is_no_part_of_a_value_and_pasted_lines_are_commands_ea
         await console.until(lambda: len(console.values()) == 4)
         assert {*console.values()} == {"set n 1", "set a 1", "set b 2", "set c 3"}
         console.press_at_once("sput n 2\r")
-        await console.wait_for_status("Only ordered: it is not a store command.")
+        await console.wait_for_status("As plain text, it changes no key.")
         console.press_at_once("s")
         console.app.post_message(events.Paste("get a\r\n\r\nget\r\n"))
         console.press_at_once("\r")

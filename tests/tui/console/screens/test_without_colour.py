@@ -148,7 +148,7 @@ def test_with_no_color_nothing_is_coloured_and_everything_is_said() -> None:
         terminal.type("1")
         terminal.expect("DOWN", "A1 failed. 4 of 5 acceptors are up, 3 needed.")
         terminal.type("swithout colour\r")
-        terminal.expect("without colour -> ordered, in #2.", "[CHOSEN]")
+        terminal.expect("without colour -> chosen, in #2.", "[CHOSEN]")
         terminal.type("q")
         assert terminal.read_until_exit() == 0
     assert "★" in terminal.text
