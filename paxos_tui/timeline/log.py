@@ -455,6 +455,10 @@ class TimelineLog:
             self._folded.opened.append(fold)
         self.go_to_row(fold.seq)
 
+    def show_usual_rows(self) -> None:
+        """Give up the rows of a slow playback."""
+        self._cursor.forget_played_rows()
+
     def close_folds(self) -> None:
         """Close all folds."""
         self._folded.opened.clear()

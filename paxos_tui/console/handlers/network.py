@@ -86,7 +86,7 @@ class NetworkHandler(ClusterHandler):
             self.cluster.faults.heal()
             self.show_change("Every partition is healed.")
         else:
-            self.dialogs.warn("There is no partition.")
+            self.dialogs.warn("There is no partition.", until=changes(self.faults))
 
     def lose_flights(self) -> None:
         """Lose the messages that are in flight in a slowed present."""

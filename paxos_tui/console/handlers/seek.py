@@ -395,7 +395,7 @@ class SeekHandler(Handler):
         timeline.log.remember_place()
         timeline.halt()
         if not keeps_rows:
-            timeline.cursor.forget_played_rows()
+            timeline.log.show_usual_rows()
         self.slow_motion.is_going_to_arrival = False
         yield
         is_far = was_seeking or abs(timeline.log.seq - timeline.seq) > NEAR_ENTRIES

@@ -65,8 +65,10 @@ async def test_u_answers_for_the_present_while_the_past_has_a_late_command():
         assert shows_reply(console)
 
 
-async def test_a_replay_keeps_the_reply():
+async def test_in_a_replay_the_reply_ends_with_its_moment():
     async with open_trace("no_quorum") as console:
-        await console.press("home", "E", "end")
-        assert has_late_command(console.app.timeline.view)
+        await console.press("home", "E")
         assert shows_reply(console)
+        await console.press("end")
+        assert has_late_command(console.app.timeline.view)
+        assert not shows_reply(console)
