@@ -151,8 +151,12 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
         if found is None:
             raise ValueError("a console needs a cluster or a timeline")
         self.viewer = Viewer(found, self.frame, self._on_switch, runner)
+        self._added_keys = settings.keymap if settings else Keymap()
         self.main = MainScreen(
-            lambda: self.dialogs.status_message, lambda: self.viewer.way_back, glyphs
+            lambda: self.dialogs.status_message,
+            lambda: self.viewer.way_back,
+            self._added_keys,
+            glyphs,
         )
         self._paint_hold = PaintHold(self)
         use_occlusion(self.main, self._paint_hold.is_active)
@@ -171,7 +175,6 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
         self.time = self.handlers.time
         self.submit = self.handlers.submit
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
-        self._added_keys = settings.keymap if settings else Keymap()
         self._fps = fps
         self._frame_timer: Timer | None = None
         self._notice = notice

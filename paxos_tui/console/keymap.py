@@ -84,6 +84,10 @@ class Keymap:
             raise ValueError(f"{spelling!r} is taken by {owner}")
         self._actions[key] = action
 
+    def has_taken(self, key: str) -> bool:
+        """Return whether a built-in key was given to another action."""
+        return key in _YIELDING_KEYS and key in self._actions
+
     def keys_of(self, action: Action) -> list[str]:
         """Return the keys that were added to `action`."""
         return [key for key, bound in self._actions.items() if bound.title == action.title]

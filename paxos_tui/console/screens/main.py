@@ -17,6 +17,7 @@ from paxos_tui.console.containers.picture import LOWEST, Picture
 from paxos_tui.console.containers.playback import PlaybackPanes
 from paxos_tui.console.containers.side import SidePanes
 from paxos_tui.console.heights import HIGH, TALL
+from paxos_tui.console.keymap import Keymap
 from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.textual_private.resizing import UsesLatestSize
 from paxos_tui.console.view_spec import Mode, ViewSpec, view_spec
@@ -73,11 +74,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self,
         status_message: Callable[[], Part],
         way_back: Callable[[], Timeline],
+        added_keys: Keymap,
         glyphs: Glyphs = GLYPHS,
     ) -> None:
         super().__init__()
         self.status_message = status_message
         self._way_back = way_back
+        self._added_keys = added_keys
         self.selected_node = "L1"
         self._has_used_selection = False  # until then, its mark would only distract from the star
         self.ready = False
@@ -202,7 +205,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         is_wait_explained = self.is_explaining and bool(self._wait or (lab and self.why.advice))
         self._status.show(timeline, spec, notes, message, is_wait_explained=is_wait_explained)
         self.set_class(spec.has_narration and bool(message.text or notes), "-message")
-        self.footer.show(footer_actions(timeline, self.selected_node, self._way_back()))
+        entries = footer_actions(timeline, self.selected_node, self._way_back())
+        self.footer.show([it for it in entries if not self._added_keys.has_taken(it.key)])
 
     def _correct_explanation(self) -> None:
         """Keep the explanation true, and close it once the user's keys have done their work."""

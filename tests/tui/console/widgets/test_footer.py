@@ -7,12 +7,14 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.lab import Lab
 from paxos_tui.console.screens.footer_actions import footer_actions
+from paxos_tui.console.settings import Settings
 from paxos_tui.console.widgets.footer import fit_entries, footer_parts
 from paxos_tui.picture.parts import text_of
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.live import LiveTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
-from tests.tui.driving import timeline_of
+from tests.runtime.driving import new_cluster
+from tests.tui.driving import ConsoleDriver, new_console, timeline_of
 from tests.tui.lessons import at_task
 from tests.tui.slow_driving import is_flying, slow_console, submit_until_flying
 
@@ -159,3 +161,15 @@ def test_a_recording_offers_a_step_only_in_slow_motion() -> None:
     assert {".", "L", "%"}.isdisjoint(keys_in(footer(timeline, 200)))
     timeline.player.set_slow_motion(1.0)
     assert keys_in(footer(timeline)) == [">", "<", "space", ".", "enter", "O", "?", "q"]
+
+
+async def test_a_key_that_the_settings_have_taken_is_not_offered(tmp_path) -> None:
+    path = tmp_path / "settings.toml"
+    path.write_text('[keys]\nsubmit = "%"\n')
+    app = new_console(new_cluster(ClusterConfig()), settings=Settings(path))
+    async with app.run_test(size=(80, 24)) as pilot:
+        console = ConsoleDriver(app, pilot)
+        await console.until(lambda: app.main.is_fully_mounted)
+        await console.press("minus")
+        await console.until(lambda: "L lose" in app.main.footer.text)
+        assert "%" not in keys_in(app.main.footer.text)
