@@ -13,7 +13,7 @@ from pathlib import Path
 from types import ModuleType
 
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
-from paxos_engine.roles.assembly.constants import loading
+from paxos_engine.roles.assembly.constants import note_constants
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.simulation.variant_errors import VariantError, describe_error
@@ -57,8 +57,8 @@ def _run_module(path: Path, source: bytes) -> ModuleType:
     module.__file__ = str(path)
     sys.modules[name] = module
     try:
-        with loading(module):
-            exec(compile(source, path, "exec", dont_inherit=True), vars(module))
+        exec(compile(source, path, "exec", dont_inherit=True), vars(module))
+        note_constants(module)
     except (Exception, SystemExit) as error:
         del sys.modules[name]
         raise VariantError(_describe_load_error(path, source, error)) from error

@@ -1,5 +1,6 @@
 """A copy of a variant's node has its own of each ordinary Python object, but for the constants."""
 
+import subprocess
 import sys
 import threading
 import weakref
@@ -12,7 +13,9 @@ import pytest
 from paxos_engine import Lab
 from paxos_engine.roles.assembly.clone import clone
 from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.simulation.exhaustive.rolestate import frozen
+from tests.variant_files import write_variant
 from tests.variants.held_values import Guarded, Mode, holding
 
 
@@ -204,3 +207,81 @@ def test_the_lab_undoes_a_move_under_a_typed_variant(typed):
     lab.role("A1").extra["a"].count += 1
     lab.undo()
     assert lab.role("A1").extra["a"].count == 7
+
+
+class Settings:
+    """A global that can change."""
+
+
+SETTINGS = Settings()
+
+
+def test_a_weak_reference_to_a_global_stays_alive_in_copies():
+    role = holding([weakref.ref(SETTINGS)])
+    copy = clone(clone(role))
+    assert copy.extra[0]() is SETTINGS
+
+
+@pytest.mark.parametrize("order", [1, -1], ids=["reference first", "part first"])
+def test_a_weak_reference_to_a_part_leads_to_the_copy_of_that_part(order):
+    part = Settings()
+    copy = clone(holding([weakref.ref(part), part][::order]))
+    reference, copied_part = copy.extra[::order]
+    assert reference() is copied_part is not part
+
+
+SKIPS_TEN_ROUNDS = """
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        usual = self.election.next_number
+        self.election.next_number = lambda: (number := usual())._replace(round=number.round + 10)
+"""
+
+
+def test_the_lab_keeps_what_a_variant_adds_to_one_of_our_parts(tmp_path):
+    lab = Lab(write_variant(tmp_path, "leader", SKIPS_TEN_ROUNDS))
+    for _ in range(2):
+        lab.do("claim L2")
+        assert lab.role("L2").number.round == 12
+        lab.undo()
+    lab.do("rules right", "claim L2")
+    assert lab.role("L2").number.round == 2
+
+
+def test_what_a_variant_adds_to_one_of_our_parts_is_state(tmp_path):
+    rules = load_variant(write_variant(tmp_path, "leader", SKIPS_TEN_ROUNDS)).classes
+    role = ProtocolConfig(rules=rules).make("L1", 1)
+    role.election.notes = []
+    copy = clone(role)
+    assert frozen(copy) == frozen(role)
+    copy.election.notes.append(1)
+    assert frozen(copy) != frozen(role)
+    role.election.notes = (note for note in ())
+    with pytest.raises(TypeError, match=r"^cannot copy Election\.notes: .*generator"):
+        clone(role)
+
+
+def test_loading_a_variant_leaves_nothing_that_keeps_the_objects_of_later_imports(tmp_path):
+    (tmp_path / "table.py").write_text("class Row: ...\nROWS = [Row()]\n")
+    program = f"""if True:
+        import sys, weakref
+        from paxos_engine.scenarios.variant_file import load_variant
+        finders = sys.meta_path.copy()
+        load_variant({write_variant(tmp_path, "leader", SKIPS_TEN_ROUNDS)!r})
+        import table
+        row = weakref.ref(table.ROWS.pop())
+        print(row(), sys.meta_path == finders)
+    """
+    done = subprocess.run([sys.executable, "-c", program], capture_output=True, check=False)
+    assert done.stdout == b"None True\n", done.stderr
+
+
+def test_only_lazy_imports_of_the_users_own_files_run_at_loading(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "path", sys.path.copy())
+    monkeypatch.delitem(sys.modules, "this", raising=False)
+    (tmp_path / "fails_to_load.py").write_text("raise SystemExit\n")
+    (path := tmp_path / "mine.py").write_text(
+        "lazy import this, fails_to_load, not_installed\nfrom paxos_engine import RIGHT as RULES\n"
+    )
+    load_variant(path)
+    assert "this" not in sys.modules

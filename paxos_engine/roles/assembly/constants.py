@@ -1,19 +1,21 @@
 """The constants of a variant, which all copies of a node share, so that `self.mode is FAST` holds.
 
 They are the classes, functions, sentinels and frozen objects that its files hold once they have
-loaded. Whatever is made later is state, even if a global or a cache holds it too.
+loaded. Its files are those that their top levels import, also lazily. Whatever is made later is
+state, even if a global, a cache or a file that only a method imports holds it too.
 """
 
 import gc
-from collections.abc import Collection, Iterable, Iterator, Mapping
-from contextlib import contextmanager
-from functools import cache, partial
-from importlib.machinery import SourceFileLoader
+from collections.abc import Collection, Iterable, Mapping
+from contextlib import suppress
+from functools import partial
+from importlib.util import find_spec
 from types import CellType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, Final
 
+from paxos_engine.caller import is_lazy_import
 from paxos_engine.roles.assembly.attributes import OWN_PACKAGES, is_frozen, is_ours, is_user_class
-from paxos_engine.user_code.user_files import ImportHook, is_installed
+from paxos_engine.user_code.user_files import is_installed, is_users_file
 from paxos_engine.user_code.user_objects import CachedFunction
 
 _CODE: Final = (type, FunctionType, CachedFunction)
@@ -23,8 +25,6 @@ _HOLDERS: Final = (Collection, SimpleNamespace, CellType, *_WRAPPERS)
 # By id. They keep their objects, so that no other can get the same id.
 _held: Final[dict[int, object]] = {}
 _received: Final[dict[int, object]] = {}
-
-_loading: Final[list[ModuleType]] = []
 
 
 def is_constant(obj: object) -> bool:
@@ -50,34 +50,11 @@ def receive_constants(constants: Iterable[object]) -> None:
     _received.update({id(obj): obj for obj in constants})
 
 
-@contextmanager
-def loading(module: ModuleType) -> Iterator[None]:
-    """Note the constants of a module that runs in the block, and of the files that it imports."""
-    watch_imports()
-    is_outermost = not _loading
-    _loading.append(module)
-    try:
-        yield
-    finally:
-        if is_outermost:  # it may have added to the tables of the others
-            note_constants(*_loading)
-            _loading.clear()
-
-
-@cache
-def watch_imports() -> None:
-    """Note the constants of each file that is imported from now on, as by a lazy import."""
-
-    def run(module: ModuleType, path: str) -> None:
-        with loading(module):
-            SourceFileLoader(module.__name__, path).exec_module(module)
-
-    ImportHook(run)
-
-
 def _parts(obj: Any) -> Iterable[object]:
-    """Return what an object holds, without running any code of the user."""
+    """Return what an object holds. Of the user's code, only a lazily imported file runs."""
     kind: Any = type(obj)
+    if is_lazy_import(obj):
+        return _imported(obj)
     if kind is ModuleType:
         return _globals(vars(obj))
     if kind is FunctionType:
@@ -86,6 +63,16 @@ def _parts(obj: Any) -> Iterable[object]:
         return (*vars(obj).values(), *obj.__bases__) if is_user_class(obj) else ()
     is_holder = not is_ours(kind) if is_user_class(kind) else issubclass(kind, _HOLDERS)
     return gc.get_referents(obj) if is_holder else ()
+
+
+def _imported(lazy_import: Any) -> list[object]:
+    """Return what a lazy import gets from a user's file. Any other one stays lazy."""
+    package, _, _ = repr(lazy_import).split("'")[1].partition(".")  # it has no attribute for that
+    with suppress(Exception, SystemExit):  # it fails again where the variant uses it
+        spec: Any = find_spec(package)
+        if is_users_file(spec.origin if spec.has_location else spec.submodule_search_locations[0]):
+            return [lazy_import.resolve()]
+    return []
 
 
 def _globals(namespace: Mapping[str, Any]) -> list[object]:
