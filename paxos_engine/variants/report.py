@@ -151,9 +151,18 @@ class VariantReport:
             return NOT_CHECKED
         if self.effect is not None or not self.is_compared:
             return NO_HARM
-        # Every order in one instance settles the rules of one instance, for that cluster.
+        # The search gives the rules of one instance every case that its cluster can have.
         is_settled = not self.request.runs and changes_one_instance_only(self.variant)
         return NO_HARM if is_settled else NOT_CHECKED
+
+    @property
+    def limit(self) -> str:
+        """What limits a pass of the exhaustive search, in one line; empty without such a pass."""
+        if not self.searches or self.verdict != NO_HARM:
+            return ""
+        if self.request.runs:
+            return "the exhaustive search simplifies time, message ids and the past"
+        return "the search simplifies: run the default one too, without --exhaustive"
 
     @property
     def is_complete(self) -> bool:

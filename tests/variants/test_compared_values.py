@@ -3,10 +3,12 @@
 import logging
 import re
 from array import array
+from collections import Counter, OrderedDict, defaultdict
 from dataclasses import replace
 from datetime import date
 from decimal import Decimal
 from fractions import Fraction
+from functools import partial
 
 import pytest
 
@@ -15,7 +17,7 @@ from paxos_engine.roles.assembly.clone import clone
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.simulation.exhaustive.moves import Bounds
-from paxos_engine.simulation.exhaustive.rolestate import frozen, own_values
+from paxos_engine.simulation.exhaustive.rolestate import DICT_ORDER, frozen, own_values, without
 from paxos_engine.simulation.exhaustive.search import Search
 from paxos_engine.simulation.exhaustive.steps import SearchRefused
 from paxos_engine.variants.exhaustive import unexercised_code
@@ -35,6 +37,27 @@ from tests.variants.held_values import Guarded, Mode, acceptor_with, holding
 def test_the_search_tells_values_of_any_class_apart(make):
     one, same, other = (frozen(clone(holding(make(number)))) for number in (1, 1, 2))
     assert one == same != other
+
+
+class Hides(dict):
+    """A kind of dict that shows a loop none of its items."""
+
+    def items(self):
+        return ()
+
+
+@pytest.mark.parametrize("kind", [dict, partial(defaultdict, int), Counter, OrderedDict, Hides])
+def test_the_order_of_any_kind_of_dict_is_compared_apart_from_its_items(kind):
+    orders = ({"a": 1, "b": 2}, {"b": 2, "a": 1}, {"a": 1, "b": 3})
+    one, reordered, other = (frozen(holding(kind(items))) for items in orders)
+    assert one != reordered
+    assert without(one, [DICT_ORDER]) == without(reordered, [DICT_ORDER])
+    assert without(one, [DICT_ORDER]) != without(other, [DICT_ORDER])
+
+
+def test_the_search_tells_kinds_of_dict_and_their_defaults_apart():
+    dicts = [{}, OrderedDict(), Counter(), defaultdict(int), defaultdict(list)]
+    assert len({frozen(holding(each)) for each in dicts}) == len(dicts)
 
 
 def test_the_search_tells_one_list_in_two_attributes_from_two_lists():

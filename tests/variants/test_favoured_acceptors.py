@@ -1,12 +1,16 @@
-"""The exhaustive search merges acceptors only if a variant's leaders treat them alike."""
+"""The exhaustive search finds the harm of a variant's leaders, whichever acceptor they favour."""
+
+from dataclasses import replace
+from itertools import permutations
 
 import pytest
 
+from paxos_engine.roles.values import NOOP
 from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.simulation.exhaustive.counterexample import check_entries, play_path
 from paxos_engine.simulation.exhaustive.moves import Bounds
 from paxos_engine.simulation.exhaustive.search import Search
-from tests.variant_files import write_variant
+from tests.variant_files import OWN_VALUE, write_variant
 
 IGNORES_ONE = """
     def __init__(self, *arguments, **options):
@@ -63,9 +67,84 @@ def test_a_leader_that_favours_an_acceptor_without_harm_is_safe(tmp_path):
 
 
 def test_acceptors_stay_merged_for_a_leader_that_treats_them_alike(tmp_path):
-    found = new_search(tmp_path, IGNORES_ONE.format(ignored="None"), acceptors=2).run()
-    assert found.verdict == "safe"
-    assert found.states == Search(Bounds(acceptors=2, rounds=1)).run().states
+    search = new_search(tmp_path, IGNORES_ONE.format(ignored="None"), acceptors=2)
+    assert search.run().verdict == "safe"
+    assert search.moves.symmetric
+
+
+def test_a_finding_of_a_leader_that_treats_them_alike_needs_no_second_search(tmp_path):
+    search = new_search(tmp_path, OWN_VALUE, acceptors=2)
+    assert check_entries(play_path(search.run().path).entries).violation
+    assert search.moves.symmetric
+
+
+def proposals_of(search):
+    search.run()
+    return {value for state in search.came_from for _, value in search.moves.proposed(state[0])}
+
+
+@pytest.mark.parametrize("order", list(permutations(["A1", "A2", "A3"], 2)))
+def test_a_leader_meets_the_acceptors_under_every_naming(order, tmp_path):
+    body = f"""
+        def value_to_propose(self, own):
+            from paxos_engine.roles.values import NOOP
+            return NOOP if tuple(self.promises) == {order} else own
+    """
+    assert NOOP in proposals_of(new_search(tmp_path, body, leaders=1))
+
+
+def test_a_leader_may_remember_acceptors_by_name(tmp_path):
+    body = """
+        def receive(self, envelope, now):
+            if envelope.sender.startswith("A"):
+                self.last = envelope.sender
+            return super().receive(envelope, now)
+    """
+    assert new_search(tmp_path, body, "leader", acceptors=2, leaders=1).run().verdict == "safe"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["A1", "A3"])
+def test_a_leader_that_drops_a_report_only_if_it_comes_first_is_unsafe(name, tmp_path):
+    body = f"""
+        def on_promise(self, acceptor, promise, message):
+            from msgspec.structs import replace
+            if acceptor == {name!r} and not self.promised_by:
+                promise = replace(promise, reported=())
+            return super().on_promise(acceptor, promise, message)
+        class Strict(RIGHT.acceptor_protocol):
+            def may_promise(self, number):
+                return number > self.promised
+    """
+    rules = load_variant(write_variant(tmp_path, "phase_one", body)).classes
+    rules = replace(rules, acceptor_protocol=rules.phase_one.Strict)
+    found = Search(Bounds(rounds=1, rules=rules)).run()
+    assert check_entries(play_path(found.path).entries).violation
+
+
+def test_acceptors_keep_their_names_if_our_leader_asks_one_for_a_further_page(tmp_path):
+    body = """
+        def _page(self, prepare):
+            from msgspec.structs import replace
+            page = super()._page(prepare)
+            return replace(page, final=False, covers_to=1) if page.reported else page
+    """
+    search = new_search(tmp_path, body, "acceptor", acceptors=1)
+    assert search.run().verdict == "safe"
+    assert not search.moves.symmetric
+
+
+@pytest.mark.parametrize("name", ["A1", "A2"])
+def test_a_late_promise_of_any_acceptor_reaches_a_leader_that_reacts_to_it(name, tmp_path):
+    body = f"""
+        def _on_promise(self, envelope, promise, now, effects):
+            from paxos_engine.roles.messages import Accept
+            from paxos_engine.roles.values import NOOP
+            if self._phase_one is None and envelope.sender == {name!r}:
+                effects.send("A1", Accept(promise.number._replace(round=9), 1, NOOP, 0))
+            super()._on_promise(envelope, promise, now, effects)
+    """
+    assert NOOP in proposals_of(new_search(tmp_path, body, "leader", acceptors=2, leaders=1))
 
 
 @pytest.mark.slow
@@ -75,13 +154,13 @@ def test_a_late_promise_is_searched_even_if_only_that_of_the_last_acceptor_has_a
     assert check_entries(play_path(found.path).entries).violation
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
-    ("body", "is_merged"),
-    [(HAS_A_SERIAL_NUMBER, True), (NOTES_A1_BESIDE_A_SERIAL_NUMBER, False)],
+    "body",
+    [HAS_A_SERIAL_NUMBER, NOTES_A1_BESIDE_A_SERIAL_NUMBER],
     ids=["only a label", "and a favourite"],
 )
-def test_a_label_is_not_taken_for_a_favourite_and_hides_none(body, is_merged, tmp_path):
-    search = new_search(tmp_path, body, acceptors=2, phase1=1, phase2=2)
+@pytest.mark.parametrize("leaders", [1, pytest.param(2, marks=pytest.mark.slow)])
+def test_a_label_is_no_difference_between_acceptors_or_copies(body, leaders, tmp_path):
+    search = new_search(tmp_path, body, acceptors=2, leaders=leaders, phase1=1, phase2=2)
     assert search.run().verdict == "safe"
-    assert search.moves.symmetric == is_merged
+    assert search.moves.symmetric

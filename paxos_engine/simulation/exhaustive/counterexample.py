@@ -62,14 +62,16 @@ class Counterexample:
     length: int
 
 
-def build_counterexample(moves: Moves, states: Sequence[State]) -> Counterexample:
+def build_counterexample(moves: Moves, states: Sequence[State]) -> Counterexample | None:
     """Reconstruct the turns that connect a sequence of canonical states.
 
-    This undoes the symmetry reduction, so that each acceptor keeps one name throughout.
+    This undoes the symmetry reduction, so that each acceptor keeps one name throughout. Return None
+    if that loses the violation, as it may if a variant's leader favours an acceptor.
     """
     builder = _PathBuilder(moves, states[0])
-    for target in states[1:]:
-        builder.go_to(target)
+    if not all(map(builder.go_to, states[1:])) or moves.agrees_as_named(builder.state):
+        assert moves.symmetric, "acceptors with names take the path that the search found"
+        return None
     return Counterexample(moves.bounds, builder.needed_turns(), builder.learning(), len(states) - 1)
 
 
@@ -83,19 +85,28 @@ class _PathBuilder:
 
     def __init__(self, moves: Moves, start: State) -> None:
         self._moves = moves
-        self._state = start
+        self.state = start
         self._turns: list[PathTurn] = []
         self._sent = dict.fromkeys(moves.shape.acceptor_names, 0)
 
-    def go_to(self, target: State) -> None:
-        """Append the turn that reaches `target`, up to a permutation of the acceptors."""
+    def go_to(self, target: State) -> bool:
+        """Append a turn that reaches `target`, up to the acceptors' names; False if none does."""
         canonical = self._moves.canonical
-        next_state, turn = next(x for x in self._enabled_turns() if canonical(x[0]) == target)
-        self._state = next_state
+        outline = self._without_names(target)
+        options = [x for x in self._enabled_turns() if self._without_names(x[0]) == outline]
+        if not options:
+            return False
+        self.state, turn = max(options, key=lambda option: canonical(option[0]) == target)
         self._turns.append(turn)
         if turn.node in self._sent:
             self._record_sent(turn)
         self._turns += self._echoes()
+        return True
+
+    def _without_names(self, state: State) -> tuple[list[int], list[int]]:
+        """Return what each leader has sent, and the acceptors' states in canonical order."""
+        leaders, *acceptors = self._moves.canonical(state)
+        return [leader.sent for leader in self._moves.leaders(leaders)], acceptors
 
     def needed_turns(self) -> tuple[PathTurn, ...]:
         """Return the turns so far, without echoes whose messages are never delivered."""
@@ -110,7 +121,7 @@ class _PathBuilder:
 
     def learning(self) -> tuple[PathTurn, ...]:
         """Return two turns in which different leaders learn different values from votes."""
-        for one, other in combinations(self._moves.learnable(self._state), 2):
+        for one, other in combinations(self._moves.learnable(self.state), 2):
             if one[1] != other[1]:
                 for learners in permutations(self._moves.shape.leader_names, 2):
                     turns = [
@@ -129,7 +140,7 @@ class _PathBuilder:
             inputs.append(Deliver(number.leader, accept))
         elif not self._remembers(leader, accept):
             return PathTurn(leader, ())
-        voters = self._moves.votes_by_number(self._state)[number]
+        voters = self._moves.votes_by_number(self.state)[number]
         vote = msg.Accepted(number, ((1, 1),))
         received = self._moves.votes_to_learn(number, value, voters)
         inputs += [Deliver(voter, vote) for voter in received]
@@ -149,7 +160,7 @@ class _PathBuilder:
     def _enabled_turns(self) -> Iterator[tuple[State, PathTurn]]:
         """Yield (next state, turn) for every turn that is possible in the current state."""
         moves = self._moves
-        current = self._state
+        current = self.state
         leaders, *acceptors = current
         for position, name in enumerate(moves.shape.acceptor_names):
             before = moves.acceptor(acceptors[position]).state
@@ -181,9 +192,9 @@ class _PathBuilder:
         """Return the acceptors' new echoes: responses that leave their state unchanged."""
         moves = self._moves
         found = []
-        for name, acceptor in zip(moves.shape.acceptor_names, self._state[1:], strict=True):
+        for name, acceptor in zip(moves.shape.acceptor_names, self.state[1:], strict=True):
             state, sent = moves.acceptor(acceptor)
-            for item in moves.acceptor_inputs(self._state[0]):
+            for item in moves.acceptor_inputs(self.state[0]):
                 successor, out = moves.acceptor_steps.step(state, item)
                 if successor == state and out & sent & ~self._sent[name]:
                     found.append(PathTurn(name, (item,), tuple(moves.messages.decode(out)), True))

@@ -10,8 +10,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
+from paxos_engine.roles.assembly.clone import CopyRefused
 from paxos_engine.simulation.exhaustive.counterexample import Counterexample, build_counterexample
 from paxos_engine.simulation.exhaustive.moves import Bounds, Moves, State
+from paxos_engine.simulation.exhaustive.steps import SearchRefused
 
 MAX_ACCEPTORS: Final = 5
 """The largest cluster that `explore` searches."""
@@ -96,16 +98,21 @@ class Search:
             told: the progress callback.
 
         Raises:
-            ValueError: the rules tell acceptors apart, tell a role from its copy, or have states
-                without end.
+            SearchRefused: the rules notice a simplification, tell a role from its copy, or have
+                states without end.
         """
         began = time.monotonic()
-        bad = None
+        path = None
         unfinished = ""
         try:
-            bad, unfinished = self._search(told)
+            path, unfinished = self._search(told)
         except KeyboardInterrupt:
             unfinished = _INTERRUPTED
+        except SearchRefused, CopyRefused:
+            raise
+        except Exception:
+            self.moves.require_twins_alike()  # a variant may fail only in the simplified world
+            raise
         steps = [*self.moves.leader_steps, self.moves.acceptor_steps]
         return Searched(
             self.bounds,
@@ -115,10 +122,10 @@ class Search:
             sum(step.step_count for step in steps),
             time.monotonic() - began,
             unfinished,
-            None if bad is None else build_counterexample(self.moves, self._path_to(bad)),
+            path,
         )
 
-    def _search(self, on_progress: ProgressCallback) -> tuple[State | None, str]:
+    def _search(self, on_progress: ProgressCallback) -> tuple[Counterexample | None, str]:
         came_from = self.came_from
         moves = self.moves
         came_from[moves.start] = None
@@ -136,16 +143,19 @@ class Search:
                         came_from[successor] = state
                         if not moves.agrees(successor):
                             self.depth += 1
-                            if exact := moves.with_fewer_reductions(has_finding=True):
-                                self._restart(exact)
-                                return self._search(on_progress)
-                            return successor, ""
+                            exact = moves.with_fewer_reductions(has_finding=True)
+                            states = self._path_to(successor)
+                            if not exact and (path := build_counterexample(moves, states)):
+                                return path, ""
+                            self._restart(exact or moves.unmerged())
+                            return self._search(on_progress)
                         next_level.append(successor)
             if exact := moves.with_fewer_reductions(has_finding=False):
                 self._restart(exact)
                 return self._search(on_progress)
             level = next_level
             self.depth += bool(level)
+        moves.require_twins_alike()
         moves.require_faithful_copies()
         moves.require_equal_acceptors()
         return None, ""

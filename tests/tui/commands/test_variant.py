@@ -234,11 +234,10 @@ A2_IS_SILENT = """
             effects.messages.clear()
         return effects
 """
-REMEMBERS = """
-    def receive(self, envelope, now):
-        if envelope.sender.startswith("A"):
-            self.last = envelope.sender
-        return super().receive(envelope, now)
+VOTES_FOR_A1 = """
+    def propose(self, own):
+        self.voters.append("A1")
+        return super().propose(own)
 """
 
 
@@ -248,7 +247,7 @@ REMEMBERS = """
     [
         ("acceptor", COUNTS, "the state of A1 grows with each repeated message"),
         ("acceptor", A2_IS_SILENT, "A2 behaves unlike A1"),
-        ("leader", REMEMBERS, "its leaders remember acceptors by name"),
+        ("leader_protocol", VOTES_FOR_A1, "its leaders count votes that they have not received"),
     ],
 )
 def test_the_search_refuses_what_it_would_get_wrong(field, body, said, tmp_path: Path) -> None:
