@@ -147,7 +147,7 @@ class LaterActions:
                 yield f"give-up {node}"
             case ev.Prepared(reason="on demand"):
                 yield f"fill-gaps {node}"
-            case ev.Suspected(reason=ev.BY_USER):
+            case ev.Suspected(reason=ev.BY_USER) if not self._is_scripted:
                 yield f"claim {node}"
             case ev.Sent(body=PreVote()):
                 self._suspecting.add(node)

@@ -14,6 +14,8 @@ from paxos_engine.roles.leading.election import Timing
 from paxos_engine.roles.messages import HeartbeatReply, Message, Nack
 from paxos_engine.trace.holes import HoleTracker
 from paxos_engine.trace.outbid_text import why_yielded
+from paxos_engine.trace.view.incidents.claim_deeds import ClaimDeeds
+from paxos_engine.trace.view.incidents.deeds import deed_of
 from paxos_engine.trace.wording import counted
 
 MAX_OUTBIDS: Final = 256
@@ -29,6 +31,7 @@ class LeaderRows:
         self._last_heartbeat: dict[str, tuple[float, str]] = {}  # node -> (time, sender)
         self._led: set[str] = set()  # leaders that have led
         self._holes = HoleTracker()
+        self._claim_deeds = ClaimDeeds()
         self._outbids: BoundedDict[str, Message] = BoundedDict(MAX_OUTBIDS)  # by message id
         self._last_delivery: dict[str, ev.Delivered] = {}  # by receiver
 
@@ -37,6 +40,7 @@ class LeaderRows:
         self._last_heartbeat = source._last_heartbeat.copy()
         self._led = source._led.copy()
         self._holes = source._holes.copy()
+        self._claim_deeds = source._claim_deeds.copy()
         self._outbids = source._outbids.copy()
         self._last_delivery = source._last_delivery.copy()
 
@@ -62,13 +66,13 @@ class LeaderRows:
         heard = self._last_heartbeat.get(entry.node)
         why = "it hears no other leader" if entry.node in self._led else "there was no primary yet"
         duration = ""
-        if event.reason == ev.BY_USER:
-            why = "user's order"
+        if deed := self._claim_deeds.behind(entry, event):
+            why = deed.in_log
         elif heard is not None:
             silent = entry.t - heard[0]
             why = f"no heartbeat from {heard[1]}"
             duration = f" for {silent:.1f} s"
-            if silent < Timing().election_timeout:  # probably forced; the event does not say
+            if silent < Timing().election_timeout:  # forced, in a recording that does not say so
                 why = f"it wants to replace {heard[1]}"
                 duration = ""
         self._table.add_event_row(entry, "tries to lead", why=why + duration, short_why=why)
@@ -94,10 +98,20 @@ class LeaderRows:
         )
 
     def on_sent(self, entry: ev.Entry, event: ev.Sent) -> None:
-        """Remember a message that tells a leader of a higher promise."""
+        """Remember a message that tells a leader of a higher promise, and a heartbeat."""
+        self._claim_deeds.on_sent(entry, event)
         body = event.body
         if type(body) is Nack or (type(body) is HeartbeatReply and body.promised > body.number):
             self._outbids.put(event.message, body)
+
+    def on_fate(self, entry: ev.Entry, event: ev.Lost | ev.Delayed) -> None:
+        """Remember whether a heartbeat was lost or delayed on purpose."""
+        deed = deed_of(event, self._table.header, has_adversary=self._table.has_adversary)
+        self._claim_deeds.on_fate(entry, event, deed)
+
+    def on_node_down(self, entry: ev.Entry, event: ev.Event) -> None:
+        """Put no later claim down to what was done to the heartbeats of this node."""
+        self._claim_deeds.forget(entry.node)
 
     def on_delivered(self, entry: ev.Entry, event: ev.Delivered) -> None:
         """Remember the last message that a node received."""
@@ -105,6 +119,7 @@ class LeaderRows:
 
     def on_yielded(self, entry: ev.Entry, event: ev.Yielded) -> None:
         """Add a row for a leader that gives way."""
+        self._claim_deeds.forget(entry.node)
         why = event.reason
         if event.heard_higher:
             why = "it heard a higher number"
@@ -114,6 +129,7 @@ class LeaderRows:
 
     def on_fell_silent(self, entry: ev.Entry, event: ev.FellSilent) -> None:
         """Add a row for a leader that has lost or regained its quorum."""
+        self._claim_deeds.on_fell_silent(entry, event, self._table.header)
         heard = " ".join(event.heard) or "none"
         if event.over:
             self._table.add_event_row(
@@ -172,6 +188,7 @@ class LeaderRows:
         """Assume that heartbeats and takeovers are among the missing events."""
         self._last_heartbeat.clear()
         self._last_delivery.clear()
+        self._claim_deeds = ClaimDeeds()
         self._holes.on_skipped(entry, event)
         self._table.is_single = bool(self._table.is_single)
         self._led.update(self._table.header.leaders if self._table.header else ())

@@ -19,7 +19,12 @@ QUEUE_FULL: Final = "queue full"
 """The reason in the `Lost` event of a message that the link had no room for."""
 
 BY_USER: Final = "by the user"
-"""The reason in a `Lost` or `Suspected` event that a key of the console has caused."""
+"""The reason in a `Lost` or `Suspected` event that a key or a move of the lab has caused."""
+
+BY_SCRIPT: Final = "by the scenario"
+BY_SETUP: Final = "by the set-up"
+BY_CLOCK: Final = "by a changed clock"
+"""The reasons in a `Suspected` event after a scenario's `claim`, `primary` and `clock`."""
 
 QUEUED: Final = "queue"
 """The cause in the `Delayed` event of a message that leaves the link."""
@@ -416,7 +421,7 @@ class Suspected(Event, frozen=True):
 
     name: ClassVar[str] = "suspected"
     number: ProposalNumber  # that of the previous primary
-    reason: str  # `by the user` if no timeout was the cause
+    reason: str  # `by the user`, `by the scenario` or `by the set-up` if no timeout was the cause
 
 
 class BecamePrimary(Event, frozen=True):

@@ -91,6 +91,8 @@ class LabWorld(ScriptedWorld):
         checked: whether to check safety. A short look ahead saves the copy of the checker.
     """
 
+    author = ev.BY_USER
+
     def __init__(
         self, cut: RunCut, sinks: Iterable[Sink], code: RuleSet | None, *, checked: bool = True
     ) -> None:
@@ -400,7 +402,7 @@ class LabWorld(ScriptedWorld):
     def _publish(self, node: str, *events: ev.Event) -> None:
         for event in events:
             self.count += 1
-            entry = ev.Entry(self.count, self.now, node, event)
+            entry = ev.Entry(self.count, self.now, node, self._with_reason(node, event))
             if self._checked:
                 self.checker.observe(entry)
             if self.news is None and _is_news(event):

@@ -20,7 +20,7 @@ from paxos_engine.progress import Progress, reporting, stages
 from paxos_engine.roles.assembly.config import RIGHT
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.assembly.variant import Variant
-from paxos_engine.roles.events import Entry, Header, Sent, Violation
+from paxos_engine.roles.events import BY_SCRIPT, Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.revisions.selection import LEGACY_SCENARIO_REVISION
 from paxos_engine.scenarios.actions import MessageAction, SwitchRules
@@ -312,6 +312,8 @@ class _ScenarioRunner:
         """Emit the events of the run that the scenario continues; return a world at its end."""
         world = LabWorld(origin.cut, (self._observe,), self._scenario.code)
         world.interrupt = lambda: self._is_over
+        if self._scenario.puzzle is not None:  # other steps are a saved branch of the user's moves
+            world.author = BY_SCRIPT
         self._checker = world.checker
         code = self._scenario.code
         takes_over_recording = self._scenario.plays_variant and origin.past is not None

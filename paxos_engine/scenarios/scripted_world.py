@@ -7,7 +7,16 @@ from typing import Final
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.node.inputs import GIVE_UP, OPEN_SESSION, Call, Input
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
-from paxos_engine.roles.events import Delayed, Duplicated, Event, Lost
+from paxos_engine.roles.events import (
+    BY_CLOCK,
+    BY_SCRIPT,
+    BY_SETUP,
+    Delayed,
+    Duplicated,
+    Event,
+    Lost,
+    Suspected,
+)
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState, Timing
 from paxos_engine.roles.messages import Envelope
@@ -51,6 +60,9 @@ class ScriptedWorld(World):
         write: a callback for each input to a node.
     """
 
+    author = BY_SCRIPT
+    """The reason that the event of an ordered claim gives."""
+
     def __init__(
         self,
         plan: SimulationPlan,
@@ -63,6 +75,7 @@ class ScriptedWorld(World):
         self._message_rules: list[MessageAction] = []  # the newest first
         self._held: list[Envelope] = []
         self._sent: list[Envelope] = []
+        self._orders: dict[str, str] = {}  # the leader that is being told to claim -> the reason
         super().__init__(
             plan, sinks, command, write=write, is_scripted=True, has_wrong_rule=has_wrong_rule
         )
@@ -72,7 +85,7 @@ class ScriptedWorld(World):
         """Elect the primary and open all client sessions; return an error message, or ""."""
         self.begin_at_round(start.first_round)
         if start.primary:
-            self.execute(NodeAction("suspect", (start.primary,)))
+            self._inject_action(NodeAction("suspect", (start.primary,)), start.primary, BY_SETUP)
             self.settle()
             for name in self.plan.shape.client_names:
                 self._prefer_leader(name, start.primary)
@@ -193,7 +206,7 @@ class ScriptedWorld(World):
                 return f"{name} is already primary, or in phase 1"
         step_count = len(self.steps)
         old_status = node.status
-        self._inject_on_node(PlannedFault(self.now, action.kind, (name,), action.amount))
+        self._inject_action(action, name, self.author)
         if len(self.steps) > step_count:
             if name in self.cluster.written_off and node.status == "up":
                 others = (leader for leader in self.cluster.written_off if leader != name)
@@ -206,6 +219,32 @@ class ScriptedWorld(World):
         if action.kind == "new disk" and old_status != "broken":
             return f"{name} is not wiped, so it needs no new disk"
         return f"{name} is {old_status}"
+
+    def _inject_action(self, action: NodeAction, name: str, author: str) -> None:
+        self._orders = {name: author} if action.kind == "suspect" else {}
+        self._inject_on_node(PlannedFault(self.now, action.kind, (name,), action.amount))
+        self._orders = {}
+
+    def _publish(self, node: str, *events: Event) -> None:
+        super()._publish(node, *(self._with_reason(node, event) for event in events))
+
+    def _with_reason(self, node: str, event: Event) -> Event:
+        """Name the action behind a claim. The role cannot tell it from a timeout."""
+        if type(event) is not Suspected:
+            return event
+        if node in self._orders:
+            return Suspected(event.number, self._orders[node])
+        is_by_clock = self._do_clocks_explain_claim(node, event.number.leader)
+        return Suspected(event.number, BY_CLOCK) if is_by_clock else event
+
+    def _do_clocks_explain_claim(self, leader: str, primary: str) -> bool:
+        """Return whether the primary is in reach, and the clocks make its heartbeats seem late."""
+        if primary not in self.cluster.nodes or self.node(primary).status != "up":
+            return False
+        rates = (1.0, self.cluster.clocks[leader].rate, self.cluster.clocks[primary].rate)
+        timing = self.cluster.shape.timing
+        is_late = max(rates) / min(rates) > timing.election_timeout / timing.heartbeat_every
+        return is_late and not self.faults.is_partitioned
 
     def _write_off(self, name: str) -> str:
         leaders = self.plan.shape.leader_names

@@ -249,6 +249,8 @@ def _template(event: ev.Event, fields: Mapping[str, Any]) -> str:
             return "restarts| with {held}| ({note})" if note else "restarts| with {held}"
         case ev.Suspected(reason=ev.BY_USER):
             return "tries to take over|, because the user tells it to"
+        case ev.Suspected(reason=ev.BY_SCRIPT | ev.BY_SETUP):
+            return "tries to take over|, because the scenario tells it to"
         case ev.Skipped(reason=reason) if reason:
             return "is missing events| ({reason}) here"
     name = f"{event.name} over" if getattr(event, "over", False) else event.name

@@ -19,12 +19,14 @@ class Cause(NamedTuple):
         remedy: see `Explanation`; None if the cluster cannot recover.
         details: further sentences about the cause.
         others: names the faults of the cause that `reason` leaves out.
+        may_last: whether waiting may be in vain, though there is no remedy to offer.
     """
 
     reason: Reason
     remedy: tuple[str, ...] | None = ()
     details: tuple[Reason, ...] = ()
     others: str = ""
+    may_last: bool = False
 
     @property
     def is_blocking(self) -> bool:
@@ -43,7 +45,7 @@ class Cause(NamedTuple):
         """All sentences: the cause, the details, then the remedy."""
         if self.remedy is None:
             return (self.reason, *self.details, because("no help"))
-        if self.reason.kind == "cause unseen":  # so waiting may not be enough
+        if self.reason.kind == "cause unseen" or (self.may_last and not self.remedy):
             return (self.reason, *self.details)
         kind, *nodes = self.remedy or ("wait",)
         return (self.reason, *self.details, because(f"help: {kind}", nodes=tuple(nodes)))

@@ -17,7 +17,7 @@ from paxos_engine.trace.view.incidents.kinds import (
 from paxos_engine.trace.view.incidents.summary import describe_cause, name_cause
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.reachability import LOSSY, count_live_acceptors, smallest_quorum
-from paxos_engine.trace.wording import counted
+from paxos_engine.trace.wording import counted, listed
 from paxos_engine.why.admission_causes import admission_cause, never_admitted
 from paxos_engine.why.cause import Cause, recovery_remedy, status_entries, status_reasons
 from paxos_engine.why.reason import Reason, because
@@ -28,6 +28,21 @@ def fault_cause(wait: WaitContext) -> Cause | None:
     """Return the cause that consists of faults, if the record has one for this command."""
     word = _WORDERS.get(wait.mechanism) if wait.mechanism else None
     return word(wait) if word else None
+
+
+def with_deeds(wait: WaitContext, cause: Cause) -> Cause:
+    """Complete a cause with the deeds that explain the last part of the wait, if any do."""
+    incidents = wait.view.incidents
+    shares = incidents.shares(wait.since, wait.view.now, wait.client)
+    if not shares or not shares[-1].is_of_deeds:
+        return cause
+    deeds = [fault.condition for fault in shares[-1].faults]
+    reason = Reason("hindered", {"deeds": describe_cause(deeds)}, incidents.seqs_of(shares[-1]))
+    may_last = any(it.deed.may_last for it in incidents.hindrances.by_step.values())
+    if cause.reason.kind == "goes on":
+        return Cause(reason, may_last=may_last)
+    others = listed([*filter(None, [cause.others]), name_cause(deeds)])
+    return cause._replace(details=(*cause.details, reason), others=others, may_last=may_last)
 
 
 def _no_quorum(wait: WaitContext) -> Cause:
@@ -43,12 +58,12 @@ def _no_quorum(wait: WaitContext) -> Cause:
     sizes = {"count": count, "total": len(view.acceptors), "needed": needed}
     reason = because("few acceptors", status_entries(unavailable), **sizes)
     details = list(status_reasons(unavailable))
-    listed = {node.name for node in unavailable}
+    absent = {node.name for node in unavailable}
     blamed = _nodes_of(wait.faults)
-    if blamed > listed:
+    if blamed > absent:
         details.append(_whole_cause(wait))
     else:  # "the cause" is a smallest set, and would seem to clear the other acceptors
-        details += status_reasons(view.nodes[name] for name in sorted(blamed - listed))
+        details += status_reasons(view.nodes[name] for name in sorted(blamed - absent))
     for leader in primaries[:1]:
         reached = tuple(node.name for node in wait.reachability.acceptors(leader))
         details.append(because("reaches", leader=leader.name, acceptors=reached))

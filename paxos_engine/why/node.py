@@ -20,6 +20,7 @@ from paxos_engine.why.pre_vote import pre_vote_answers
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.takeover import (
     count_promises,
+    deed_reason,
     successor_of,
     told_to_lead,
     used_before,
@@ -194,9 +195,9 @@ def _promised_so_far(evidence: Evidence, claim: Takeover) -> Iterator[Reason]:
 
 
 def missed_heartbeats(evidence: Evidence, name: str, suspected: ev.Entry) -> Reason:
-    """Describe the heartbeat timeout, or the key, that made leader `name` start an election."""
-    if getattr(suspected.event, "reason", "") == ev.BY_USER:
-        return because("told to lead", [suspected], leader=name)
+    """Describe the heartbeat timeout, or the deed, that made leader `name` start an election."""
+    if deed := evidence.view.takeovers.deed_behind(suspected):
+        return deed_reason(deed, suspected)
     beats = [
         (entry, beat)
         for entry, beat in evidence.of_node(name, ev.HeartbeatHeard)

@@ -9,6 +9,7 @@ from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.new_disks.disks import describe_table
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.reports import highest_reports
+from paxos_engine.trace.view.incidents.deeds import Deed
 from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.why.broken_rules import (
     broken_promise,
@@ -58,9 +59,14 @@ def explain_takeover(evidence: Evidence, number: ProposalNumber) -> Explanation 
 
 
 def told_to_lead(takeover: Takeover) -> Iterator[Reason]:
-    """Say that the user began a takeover, if that is so."""
-    if takeover.is_by_user:
-        yield because("told to lead", [takeover.suspected], leader=takeover.prepared.node)
+    """Say what a user or a script has done to bring a takeover about, if anything."""
+    if takeover.deed and takeover.suspected:
+        yield deed_reason(takeover.deed, takeover.suspected)
+
+
+def deed_reason(deed: Deed, suspected: ev.Entry) -> Reason:
+    """Return the sentence that `deed` has made a leader claim."""
+    return because(deed.sentence, [suspected], leader=suspected.node, why=deed.words)
 
 
 def _purpose(evidence: Evidence, takeover: Takeover) -> Reason:

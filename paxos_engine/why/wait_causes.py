@@ -14,6 +14,7 @@ from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.reachability import Reachability, required_quorum
 from paxos_engine.trace.view.retention import are_logs_full, awaited_snapshots, max_lagging
+from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.why.cause import Cause, recovery_remedy, status_entries
 from paxos_engine.why.reason import Reason, because
 
@@ -25,6 +26,9 @@ DUEL_WINDOW: Final = 3.0
 
 DUEL_ROUNDS: Final = 4
 """A rise of this many rounds within `DUEL_WINDOW` indicates duelling leaders."""
+
+PEACE_SECONDS: Final = 1.0
+"""A leader that nobody challenges for so long has won its claim outside any duel."""
 
 
 class WaitContext:
@@ -38,6 +42,7 @@ class WaitContext:
     def __init__(self, view: ClusterView, pending: PendingCommand) -> None:
         self.view = view
         self.client = pending.node
+        self.since = pending.since
         self.seconds = view.now - pending.since
         self.reachability = Reachability(view)
         self.up = [node for node in view.leaders if node.takes_part]
@@ -155,6 +160,7 @@ def duel(wait: WaitContext) -> Cause | None:
         for known in wait.view.takeovers.by_number.values()
         if known.prepared.t > wait.view.now - DUEL_WINDOW
     ]
+    claims = _after_peace(wait, claims)
     leaders = sorted({claim.prepared.node for claim in claims})
     rivals = [node.name for node in wait.candidates if node.name in leaders]
     if len(rivals) < 2:
@@ -169,6 +175,19 @@ def duel(wait: WaitContext) -> Cause | None:
         seconds=f"{last.prepared.t - first.prepared.t:.1f} s",
     )  # fmt: skip
     return Cause(reason, ("fail", rivals[0]))
+
+
+def _after_peace(wait: WaitContext, claims: list[Takeover]) -> list[Takeover]:
+    """Return the claims after the last one whose leader led in peace before the command came."""
+    worked = {span.label for span in wait.view.matrix.coverage.chosen.spans[-len(claims) :]}
+    challenged_at = wait.view.now
+    for position, claim in reversed(list(enumerate(claims))):
+        if (won := claim.became_primary) and won.t <= wait.since:
+            has_lasted = challenged_at - won.t >= PEACE_SECONDS
+            if has_lasted or claim.number in worked or claim.number.round == 1:
+                return claims[position + 1 :]
+        challenged_at = claim.prepared.t
+    return claims
 
 
 def no_primary(wait: WaitContext) -> Cause | None:

@@ -10,7 +10,7 @@ from paxos_engine.trace.view.incidents.causes import Mechanism
 from paxos_engine.trace.view.reachability import count_live_acceptors, primary_quorum
 from paxos_engine.why import wait_causes
 from paxos_engine.why.cause import Cause
-from paxos_engine.why.fault_causes import fault_cause
+from paxos_engine.why.fault_causes import fault_cause, with_deeds
 from paxos_engine.why.present import view_of_faults
 from paxos_engine.why.reason import Explanation, Reason, because, worded
 from paxos_engine.why.wait_causes import WaitContext
@@ -85,7 +85,7 @@ def first_cause(view: ClusterView, command: PendingCommand) -> Cause:
     if wait.mechanism in _BEFORE_ALL_OTHERS:
         known = (fault_cause,)
     found = (detect(wait) for detect in known)
-    cause = next((cause for cause in found if cause), Cause(because("goes on")))
+    cause = with_deeds(wait, next((cause for cause in found if cause), Cause(because("goes on"))))
     return Cause(because("cause unseen")) if view.skipped and _is_guess(view, cause) else cause
 
 

@@ -10,6 +10,8 @@ from paxos_engine.trace.view.reachability import Reachability
 
 def describe_share(view: ClusterView, share: Share) -> str:
     """Return the whole cause of a part of an outage: what blocked it, and what added to it."""
+    if share.is_of_deeds:
+        return _as_sentence(describe_cause(fault.condition for fault in share.faults))
     main = next((it for it in share.periods if it.cause.blocks), share.periods[0])
     sentence = _describe_period(view, main)
     if others := [fault.condition for fault in share.faults if fault not in main.faults]:
@@ -38,6 +40,10 @@ def _describe_period(view: ClusterView, period: CausePeriod) -> str:
         case Mechanism.SLOW_SYNCS:
             syncs = dict.fromkeys(it.detail for it in faults if it.kind is IncidentKind.SLOW_DISK)
             return f"A sync took {' or '.join(syncs)}: {clause}."
+    return _as_sentence(clause)
+
+
+def _as_sentence(clause: str) -> str:
     return f"{clause[0].upper()}{clause[1:]}."
 
 

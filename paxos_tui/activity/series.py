@@ -138,7 +138,7 @@ class ActivitySeries:
 
     def _finished(self, stall: Outage, end: float, ending: OutageEnd) -> Outage:
         client, _, _ = next(iter(self._pending), ("", "", 0))
-        shares = self.view.incidents.cause_history.shares(stall.start, end, client)
+        shares = self.view.incidents.shares(stall.start, end, client)
         sentences = (describe_share(self.view, share) for share in shares if share.seconds)
         causes = list(dict.fromkeys(sentences))[:MAX_CAUSES]
         return replace(stall, end=end, ending=ending, causes=causes or [self._other_cause(stall)])

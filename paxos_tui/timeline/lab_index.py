@@ -115,6 +115,7 @@ class LabIndex(TraceIndex):
         self._rules = 0
         if known is not None:
             self._restore(known, shared)
+        self.view.incidents.hindrances.begin_lab(source.begins)
 
     def _restore(self, known: IndexSnapshot, shared: int) -> None:
         usable = [

@@ -43,7 +43,7 @@ def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
         "accept #3 X 1.L1 in flight to L2, A2",
         "accepted #3 [CHOSEN] no leader receives it",
         "L1 fails",
-        "L2 tries to lead it wants to replace L1",
+        "L2 tries to lead scenario's order",
         "prepare 2.L2 asks what was accepted from #3 on in flight to A3",
         "promise 2 of 3 A1 had accepted #3 X 1.L1",
         "L2 leads",

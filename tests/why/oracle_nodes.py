@@ -6,6 +6,7 @@
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import PreVote, PreVoteReply
 from paxos_engine.roles.values import MAX_INSTANCE, ProposalNumber
+from tests.why.oracle_deeds import is_true_of_messages
 from tests.why.oracle_heard import heard_in_time
 from tests.why.oracle_instances import SentenceFields, confirms
 from tests.why.trace_prefix import DOWN, UP, TracePrefix
@@ -73,6 +74,23 @@ def _missed(moment: TracePrefix, given: SentenceFields) -> bool:
 def _told_to_lead(moment: TracePrefix, given: SentenceFields) -> bool:
     claims = moment.all(ev.Suspected)
     return any((entry.node, it.reason) == (given["leader"], "by the user") for entry, it in claims)
+
+
+@confirms("scripted to lead", "set up to lead")
+def _scripted_to_lead(moment: TracePrefix, given: SentenceFields) -> bool:
+    claims = [(entry.node, it.reason) for entry, it in moment.all(ev.Suspected)]
+    return moment.header.is_scripted and (given["leader"], given["why"]) in claims
+
+
+@confirms("clock changed")
+def _clock_changed(moment: TracePrefix, given: SentenceFields) -> bool:
+    claims = [(entry.node, it.reason) for entry, it in moment.all(ev.Suspected)]
+    return (given["leader"], "by a changed clock") in claims
+
+
+@confirms("heartbeats hindered")
+def _heartbeats_hindered(moment: TracePrefix, given: SentenceFields) -> bool:
+    return _missed(moment, given) and is_true_of_messages(moment, given["why"])
 
 
 @confirms("missed whom")

@@ -11,6 +11,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
 from paxos_engine.why.sentences.waits import CAUSES, SENTENCES
 from tests.why.oracle_commands import is_preparing
+from tests.why.oracle_deeds import MEDDLING, is_true_of_messages
 from tests.why.oracle_instances import SENTENCE_CHECKS, SentenceFields, confirms
 from tests.why.oracle_nodes import last_applied, last_of, leads_since
 from tests.why.trace_prefix import TracePrefix
@@ -259,6 +260,32 @@ def _leader_gone(moment: TracePrefix, given: SentenceFields) -> bool:
 def _leader_cut_off(moment: TracePrefix, given: SentenceFields) -> bool:
     leads = leads_since(moment, given["leader"]) is not None and moment.is_up(given["leader"])
     return leads and _reaches_few(moment, given) and not leading(moment)
+
+
+@confirms("hindered")
+def _hindered(moment: TracePrefix, given: SentenceFields) -> bool:
+    return bool(MEDDLING.search(given["deeds"])) and is_true_of_messages(moment, given["deeds"])
+
+
+@confirms("waited because")
+def _waited_because(moment: TracePrefix, given: SentenceFields) -> bool:
+    """Check that each named fault has occurred. `tests/trace/causes/` judges whether it matters."""
+    text = given["faults"]
+    absent = re.findall(r"((?:[ALC]\d+ )+)(?:was|were) (?:down|paused|wiped)", text)
+    were_absent = all(
+        last_of(moment, name, ev.Failed, ev.Paused, ev.Crashed, ev.NewDisk)
+        for name in "".join(absent).split()
+    )
+    plans = [moment.header.faults, *(event.plan for _, event in moment.all(ev.FaultsChanged))]
+    rules = [FaultPlan.from_dict(plan).rules for plan in plans if plan]
+    occurred = {
+        "cut": any(it.is_partitioned for it in rules),
+        "disks? .*slow": any(it.disk_delay or it.disk_delays for it in rules),
+        "network": any(it.has_adversary for it in rules),
+        "limited": any(it.bandwidth for it in rules),
+    }
+    have_occurred = all(occurred[words] for words in occurred if re.search(words, text))
+    return were_absent and have_occurred and is_true_of_messages(moment, text)
 
 
 @confirms("goes on")

@@ -55,14 +55,14 @@ def until(scenario: str, kind: type[Event], node: str, *, last: bool = False) ->
 
 
 def test_a_leader_says_whom_it_missed_and_who_promised() -> None:
-    text = text_of(explain_node(evidence_of(until("S03", ev.BecamePrimary, "L2")), "L2"))
+    text = text_of(explain_node(evidence_of(until("S02", ev.BecamePrimary, "L2")), "L2"))
     assert text.startswith("L2 has led under 2.L2 since ")
     assert "Before that it had received no heartbeat from L1 for " in text
-    assert "heard promises from A1 and A2: a quorum." in text
+    assert "heard promises from A3, A4 and A5: a quorum." in text
 
 
 def test_a_candidate_names_the_primary_whose_heartbeats_it_missed() -> None:
-    entries = until("S03", ev.Suspected, "L2")
+    entries = until("S02", ev.Suspected, "L2")
     text = text_of(explain_event(evidence_of(entries), entries[-1]))
     assert text.startswith("L2 tries to lead: it will ask for promises under a new number.")
     assert "it had received no heartbeat from L1 for " in text

@@ -312,7 +312,7 @@ def test_a_client_that_is_down_is_the_cause_of_its_own_waits() -> None:
 
 
 def test_every_cause_is_tried_here() -> None:
-    tried_apart = {"claim", "lost", "duel", "no admitted leader", "client down"}
+    tried_apart = {"claim", "lost", "duel", "no admitted leader", "client down", "hindered"}
     assert {case.kind for case in (*CASES, *TRANSIENT)} | tried_apart == {*CAUSES}
 
 

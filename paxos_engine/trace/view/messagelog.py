@@ -227,6 +227,10 @@ class MessageLog:
         """Forget which messages of a node were the last, because it crashed or was not seen."""
         self._latest.pop(node, None)
 
+    def line_of(self, message: str) -> LogLine | None:
+        """Return the line of the message with this id; None if it is not in the log."""
+        return self._by_id.get(message)
+
     def body_of(self, message: str) -> Message | None:
         """Return the message with this id; None if it is not in the log."""
         line = self._by_id.get(message)

@@ -5,7 +5,7 @@ from typing import Final
 
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.faults.rules import FaultRules
-from paxos_engine.roles.values import ZERO
+from paxos_engine.roles.values import ZERO, ProposalNumber
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.state import Topology
 
@@ -110,6 +110,12 @@ def newest_primary(leaders: Iterable[NodeView], status: str = "up") -> str | Non
 def votes_needed(view: Topology) -> int:
     """Return how many votes choose a value."""
     return 1 if view.header is None else view.header.quorum[1]
+
+
+def is_outbid(number: ProposalNumber, view: Topology) -> bool:
+    """Return whether too few acceptors are left to vote under `number`, as after late promises."""
+    willing = [node for node in view.acceptors if node.number is None or node.number <= number]
+    return len(willing) < votes_needed(view)
 
 
 def takeover_quorum(view: Topology) -> int:

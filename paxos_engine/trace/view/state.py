@@ -6,6 +6,7 @@ from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles.events import Header
 from paxos_engine.trace.pending import PendingCommands
 from paxos_engine.trace.view.matrix import Matrix
+from paxos_engine.trace.view.messagelog import MessageLog
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.takeovers import Takeovers
 
@@ -30,6 +31,7 @@ class ClusterState(Topology, Protocol):
     """The topology, instances and commands of a `ClusterView`."""
 
     matrix: Matrix
+    messages: MessageLog
     pending: PendingCommands
     takeovers: Takeovers
     before_trace: int

@@ -8,6 +8,8 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Admit, Message, Prepare, TakeSnapshot
 from paxos_engine.roles.new_disks.disks import DiskTable
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.view.incidents.claim_deeds import ClaimDeeds
+from paxos_engine.trace.view.incidents.deeds import DEEDS, Deed
 
 MAX_TAKEOVERS: Final = 64
 """Number of takeovers to keep; those that have ended are evicted first."""
@@ -38,6 +40,7 @@ class Takeover:
         dropped: the leader's `PromiseDropped` entries; those promises are not in `promises`.
         admits: the new disk that the prepare names, if the trace shows it.
         least_floor: the highest floor that its `admit` or a later `take-snapshot` has named.
+        deed: what a user or a script has done to bring it about, if anything.
     """
 
     number: ProposalNumber
@@ -50,16 +53,11 @@ class Takeover:
     dropped: tuple[ev.Entry, ...] = ()
     admits: DiskTable = ()
     least_floor: int | None = None
+    deed: Deed | None = None
 
     def may_be_for(self, node: str) -> bool:
         """Return whether the trace does not show this phase 1 to be for another node's disk."""
         return all(name == node for name, _ in self.admits)
-
-    @property
-    def is_by_user(self) -> bool:
-        """Whether a key of the console began it, and no timeout."""
-        event = self.suspected.event if self.suspected is not None else None
-        return isinstance(event, ev.Suspected) and event.reason == ev.BY_USER
 
     @property
     def admits_a_disk(self) -> bool:
@@ -82,13 +80,15 @@ class Takeovers:
 
     def __init__(self) -> None:
         self.by_number: OrderedDict[ProposalNumber, Takeover] = OrderedDict()
-        self._suspected: dict[str, ev.Entry] = {}
+        self.claim_deeds = ClaimDeeds()
+        self._suspected: dict[str, tuple[ev.Entry, Deed | None]] = {}
         self._new_disks: dict[str, int] = {}  # node -> `seq` of its latest new disk
         self._admitted: tuple[str, ProposalNumber] | None = None  # its `Promised` comes next
 
     def copy(self) -> Takeovers:
         """Return an independent copy."""
         clone = Takeovers()
+        clone.claim_deeds = self.claim_deeds.copy()
         clone._suspected = dict(self._suspected)
         clone._new_disks = dict(self._new_disks)
         clone._admitted = self._admitted
@@ -99,8 +99,8 @@ class Takeovers:
     def observe(self, entry: ev.Entry) -> None:
         """Update the takeovers from a leadership or promise event."""
         match entry.event:
-            case ev.Suspected():
-                self._suspected[entry.node] = entry
+            case ev.Suspected() as event:
+                self._suspected[entry.node] = (entry, self.claim_deeds.behind(entry, event))
             case ev.Prepared(number, _, None):
                 self._begin(entry, number)
             case ev.NewDisk():
@@ -119,6 +119,14 @@ class Takeovers:
                 self.by_number[number].became_primary = entry
             case ev.Yielded() | ev.Crashed():
                 self._end(entry)
+
+    def deed_behind(self, suspected: ev.Entry) -> Deed | None:
+        """Return the deed that explains a `Suspected` entry, as far as that is still known."""
+        kept = ((takeover.suspected, takeover.deed) for takeover in self.by_number.values())
+        for entry, deed in (*self._suspected.values(), *kept):
+            if entry is not None and entry.seq == suspected.seq:
+                return deed
+        return DEEDS.get((ev.Suspected, getattr(suspected.event, "reason", "")))
 
     def observe_message(self, sender: str, body: Message) -> None:
         """Note what only messages show: the disk of a phase 1, and its floor."""
@@ -165,7 +173,8 @@ class Takeovers:
 
     def _begin(self, entry: ev.Entry, number: ProposalNumber) -> None:
         self._end(entry)
-        begun = Takeover(number, entry, self._suspected.pop(entry.node, None))
+        suspected, deed = self._suspected.pop(entry.node, (None, None))
+        begun = Takeover(number, entry, suspected, deed=deed)
         same = self.by_number.pop(number, None)
         if same is not None:
             begun.promises = same.promises

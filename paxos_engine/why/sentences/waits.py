@@ -108,6 +108,7 @@ CAUSES: Final = {
         " leader takes over after a while without heartbeats.",
         "{leader} is cut off, and nobody has taken over yet",
     ),
+    "hindered": ("It is held up because {deeds}.", "{deeds}"),
     "goes on": ("It is under way, and a leader can answer it.", "under way"),
 }
 """Cause -> (full sentence, short form for the status line)."""
@@ -117,6 +118,7 @@ SENTENCES: Final = {
     "network totals": (
         "So far this run has had {delays}, {duplicates} and {losses}, heartbeats included."
     ),
+    "waited because": "It waited {seconds} because {faults}.",
     "whole cause": "The cause: {faults}.",
     "away": "{nodes} cannot answer ({standing}).",
     "reaches": "{leader} reaches {acceptors}.",
@@ -126,6 +128,7 @@ SENTENCES: Final = {
     "past unknown gap": (
         "{leader} did not know yet what was chosen[ for #{instance}], and later commands waited."
     ),
+    "past hindered": "It was held up because {deeds}.",
     "past duel": "{leaders} had outbid each other: rounds {first} to {last} in {seconds}.",
     "past claim": "Nobody led yet: {leader} was asking for promises under {number}.",
     "past nobody yet": "Nobody had led yet.",

@@ -10,6 +10,9 @@ log, the table, the chart, the status line and the explanations take their cause
     cause_history.py  Divides a command's wait among the causes that were active during it.
     record.py         Calls the first two after each fault and twice a second, and the third after
                       each answer. It stores the results as the `Effects` of incidents.
+    deeds.py          Has a row for each thing that is done on purpose to a message or a leader.
+                      `hindrances.py` finds the deeds that keep commands waiting, and
+                      `claim_deeds.py` those that begin a takeover.
     kinds.py          Has a row for each kind of fault, with its words and traits.
     summary.py        Describes an incident. `headlines.py` merges simultaneous ones.
 
@@ -25,6 +28,7 @@ These always hold:
    `partners`. So no sentence can blame an effect on only a part of its cause.
 3. Each second of a wait goes to at most one cause, and none to a cause that began later.
 4. A node that is not seen counts as working, so missing events are never a cause.
+5. A deed gets only the part of a wait that no fault explains.
 
 An example, with five acceptors and L2 as the primary:
 

@@ -1,5 +1,6 @@
 """Records when each cause blocked or delayed commands, and divides a wait among the causes."""
 
+from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise
 from math import inf
@@ -80,6 +81,11 @@ class Share(NamedTuple):
     def seconds(self) -> float:
         """The duration."""
         return self.end - self.start
+
+    @property
+    def is_of_deeds(self) -> bool:
+        """Whether its causes are deeds. Those never share a part with a fault."""
+        return self.periods[0].cause.mechanism is Mechanism.DEED
 
     @property
     def certain_end(self) -> float:
@@ -188,6 +194,48 @@ class CauseHistory(NamedTuple):
         shares = [*blocks, *(it for it in _with_delays(last, delays, now) if it.periods)]
         assert all(one.end <= other.start for one, other in pairwise(shares)), "one cause at a time"
         return shares
+
+
+def with_deeds(
+    shares: Sequence[Share], deeds: Sequence[CausePeriod], since: float, now: float
+) -> list[Share]:
+    """Return the `shares` of a wait, with what their faults leave unexplained given to `deeds`."""
+    parts: list[Share] = []
+    start = since
+    for following in (*shares, None):
+        end = following.start if following else now
+        least = min(MIN_NOTABLE_WAIT, MIN_SHARE * (now - since))
+        if start <= end and (share := _deeds_share(deeds, start, end, least)):
+            if parts:
+                parts[-1] = parts[-1]._replace(end=min(parts[-1].end, share.start))
+            parts.append(share)
+        if following:
+            parts.append(following)
+            start = _explained_until(following)
+    return parts
+
+
+def _explained_until(share: Share) -> float:
+    """Return the time up to which the faults of a share explain a wait without any deed."""
+    if not all(period.cause.blocks for period in share.periods):
+        return share.end
+    block = share.periods[-1]
+    is_election = block.cause.mechanism is Mechanism.LOST_PRIMARY
+    return (block.start if is_election else block.end) + TAKEOVER_SECONDS
+
+
+def _deeds_share(
+    deeds: Sequence[CausePeriod], start: float, end: float, least: float
+) -> Share | None:
+    """Return the share of the deeds that act for `least` seconds from `start` to `end`, if any."""
+    during = [period for period in deeds if period.start <= end and start <= period.end]
+    seconds: defaultdict[Cause, float] = defaultdict(float)
+    for period in during:
+        seconds[period.cause] += min(period.end, end) - max(period.start, start)
+    named = tuple(period for period in during if seconds[period.cause] >= least)
+    if not named:
+        return None
+    return Share(named, max(start, named[0].start), min(end, max(it.end for it in named)))
 
 
 def _bounded(periods: Sequence[CausePeriod]) -> CauseHistory:

@@ -29,6 +29,7 @@ class Mechanism(Enum):
     SLOW_SYNCS = auto()
     BAD_LINKS = auto()
     LONG_QUEUES = auto()
+    DEED = auto()  # messages were lost or held on purpose
 
 
 _OUTAGES: Final = {

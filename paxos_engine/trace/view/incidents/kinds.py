@@ -32,7 +32,8 @@ class IncidentKind(StrEnum):
     NO_LEADER = "no leader"
     STANDSTILL = "standstill"  # no node ran, as when the process is suspended
     TAKEOVER = "takeover"  # one that no other incident explains
-    USER_TAKEOVER = "user's takeover"
+    STAGED_TAKEOVER = "staged takeover"  # a deed explains it
+    HINDERED = "hindered messages"  # by a deed
 
 
 class Condition(NamedTuple):
@@ -42,6 +43,7 @@ class Condition(NamedTuple):
     nodes: tuple[str, ...] = ()  # empty if it concerns the whole cluster
     detail: str = ""  # such as the network's profile, the sides or the time of a sync
     links: frozenset[Link] = frozenset()  # those that are cut
+    messages: tuple[str, ...] = ()  # those that a deed has hindered, such as "votes"
 
 
 class Subject(NamedTuple):
@@ -239,7 +241,11 @@ TRAITS: Final[dict[IncidentKind, Traits]] = {
         has_verb=True,
     ),
     IncidentKind.TAKEOVER: Traits(predicate="lost the lead", has_verb=True),
-    IncidentKind.USER_TAKEOVER: Traits(predicate="was replaced by the user", has_verb=True),
+    # --- deeds, whose words are in `deeds.py` ------------------------------------------------
+    IncidentKind.STAGED_TAKEOVER: Traits(predicate="was replaced {detail}", has_verb=True),
+    IncidentKind.HINDERED: Traits(
+        subject=lambda fault: Subject(listed(fault.messages), is_plural=True), predicate="{detail}"
+    ),
 }
 
 

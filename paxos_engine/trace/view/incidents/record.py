@@ -1,11 +1,11 @@
 """`IncidentRecord`: tracks the incidents of a run, and stores the effects of each cause."""
 
 from collections.abc import Callable, Iterator, Sequence
+from math import inf
 from typing import Final, NamedTuple
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.attributes import copy_attributes
-from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.milestones import DOWN_OR_UP
 from paxos_engine.trace.pending import PendingCommand
 from paxos_engine.trace.view.incidents.cause_history import (
@@ -14,9 +14,14 @@ from paxos_engine.trace.view.incidents.cause_history import (
     CauseHistory,
     CausePeriod,
     Fault,
+    Share,
+    with_deeds,
 )
 from paxos_engine.trace.view.incidents.causes import Cause, Diagnosis, Mechanism
+from paxos_engine.trace.view.incidents.claim_deeds import ClaimDeeds
 from paxos_engine.trace.view.incidents.conditions import find_conditions
+from paxos_engine.trace.view.incidents.deeds import Deed, deed_of
+from paxos_engine.trace.view.incidents.hindrances import Hindrances
 from paxos_engine.trace.view.incidents.incident import MAX_CAUSES, Effects, Incident, PrimaryChange
 from paxos_engine.trace.view.incidents.kinds import (
     ABSENCES,
@@ -28,7 +33,7 @@ from paxos_engine.trace.view.incidents.kinds import (
 )
 from paxos_engine.trace.view.incidents.progress import SAMPLE_SECONDS, RecentProgress, is_standstill
 from paxos_engine.trace.view.incidents.queueing import LONG_QUEUE_SECONDS, Queueing
-from paxos_engine.trace.view.reachability import newest_primary, votes_needed
+from paxos_engine.trace.view.reachability import is_outbid, newest_primary
 from paxos_engine.trace.view.state import ClusterState
 
 INCIDENT_EVENTS: Final[frozenset[type[ev.Event]]] = frozenset((
@@ -45,6 +50,9 @@ MIN_SILENT_INSTANCES: Final = 12
 
 MIN_CREDITED_WAIT: Final = 0.05
 """Shorter waits are never reported, and most commands of a load have one."""
+
+MAX_PAST_PERIODS: Final = 256
+"""The periods of faults, and those of deeds, that are kept to explain answered commands."""
 
 
 class DroppedIncidents(NamedTuple):
@@ -76,10 +84,14 @@ class IncidentRecord:
         self.has_unsafe_restart = False  # a node came back without all that it had synced
         self.progress = RecentProgress()
         self.cause_history = CauseHistory()
+        self.hindrances = Hindrances()
         self.sample_due = 0.0
         self.latest_entry: ev.Entry | None = None
         self._incidents: dict[int, Incident] = {}  # by id
         self._current: dict[Condition, int] = {}  # oldest first
+        self._past_periods: tuple[CausePeriod, ...] = ()  # those that have left `cause_history`
+        self._forgotten_until = 0.0  # when the last of them ended
+        self._deed_periods: tuple[CausePeriod, ...] = ()
         self._queueing = Queueing()
         self._crash_seqs: dict[str, int] = {}  # a client's earlier commands wait no longer
 
@@ -87,6 +99,7 @@ class IncidentRecord:
         """Return an independent copy."""
         clone = IncidentRecord()
         copy_attributes(clone, self)
+        clone.hindrances = self.hindrances.copy()
         clone._incidents = self._incidents.copy()
         clone._current = self._current.copy()
         clone._crash_seqs = self._crash_seqs.copy()
@@ -109,6 +122,20 @@ class IncidentRecord:
         """Return the incidents that touch the instances from `first` to `last`."""
         return [it for it in self if first <= it.last and it.first <= last and it.first <= it.last]
 
+    def shares(self, since: float, until: float, client: str) -> list[Share]:
+        """Divide a wait of `client` among the faults, and what they leave among the deeds."""
+        periods = self.cause_history.recent
+        if self._past_periods and since <= self._forgotten_until:
+            periods = tuple(sorted((*self._past_periods, *periods), key=lambda it: it.start))
+        history = CauseHistory(tuple(it for it in periods if it.start <= until))
+        shares = history.shares(since, until, client)
+        deeds = [it for it in self._deed_periods if it.cause.client in ("", client)]
+        return with_deeds(shares, deeds, since, until) if deeds else shares
+
+    def seqs_of(self, share: Share) -> tuple[int, ...]:
+        """Return the events that began the faults of a share, as far as they are kept."""
+        return tuple(sorted({incident.seq for incident in self._members(share.faults)}))
+
     # --- updates -------------------------------------------------------------------------
 
     def sample(self, entry: ev.Entry, view: ClusterState) -> None:
@@ -127,29 +154,38 @@ class IncidentRecord:
             horizon = min(horizon, oldest.since)
             if type(entry.event) is not ev.Skipped:
                 self.note_wait(oldest.since, entry.t, 0, oldest.node)
-        self.cause_history = self.cause_history.since(horizon)
+        if past := [period for period in self.cause_history.recent if period.end < horizon]:
+            self._past_periods = (*self._past_periods, *past)[-MAX_PAST_PERIODS:]
+            self._forgotten_until = max(self._forgotten_until, *(period.end for period in past))
+            self.cause_history = self.cause_history.since(horizon)
 
     def apply(self, entry: ev.Entry, view: ClusterState) -> None:
         """Update the incidents for one of `INCIDENT_EVENTS`, after `view` has applied it."""
         if entry.node == self.primary and isinstance(entry.event, ev.Yielded | ev.Restarted):
             self.takeover_seq = None
+        if isinstance(entry.event, ev.Yielded | ev.Failed | ev.Paused | ev.Crashed):
+            view.takeovers.claim_deeds.forget(entry.node)
         match entry.event:
-            case ev.BecamePrimary(number) if not _is_outbid(number, view):
+            case ev.BecamePrimary(number) if not is_outbid(number, view):
                 claim = view.takeovers.by_number.get(number)
-                is_by_user = claim is not None and claim.is_by_user
-                if not is_by_user:
+                deed = claim.deed if claim else None
+                if not (deed and deed.is_order):
                     self._note_gap(entry, view)
                 if self.primary not in ("", entry.node):
-                    self._note_takeover(entry, view, is_by_user=is_by_user)
+                    self._note_takeover(entry, view, deed)
                 if self.primary != entry.node or self.takeover_seq is None:
                     self.takeover_seq = entry.seq
                 self.primary = entry.node
+            case ev.Header(is_scripted=True, ports={**ports}) if not any(ports.values()):
+                self.hindrances.begin_lab(-1, latency=inf)
             case ev.Restarted(note=note):
                 self.has_unsafe_restart |= note.startswith("UNSAFE")
             case ev.Crashed() if entry.node in view.nodes:
                 self._crash_seqs[entry.node] = entry.seq
             case ev.Skipped(count) if count:
                 self.primary = ""
+                self.hindrances.by_step.clear()  # their messages may have arrived unseen
+                view.takeovers.claim_deeds = ClaimDeeds()
         self._review(entry, view)
 
     def note_wait(self, since: float, now: float, instance: int, client: str) -> None:
@@ -157,10 +193,10 @@ class IncidentRecord:
 
         `instance` is where the command was chosen, or 0 if that is not known yet.
         """
-        if not self.cause_history.recent or now - since < MIN_CREDITED_WAIT:
+        if now - since < MIN_CREDITED_WAIT or not (self.cause_history.recent or self._deed_periods):
             return
         outage_starts: dict[int, float] = {}
-        for share in self.cause_history.shares(since, now, client):
+        for share in self.shares(since, now, client):
             end = share.end if instance else share.certain_end  # a credit is never taken back
             self._credit_wait(share.faults, share.start, end, instance)
             outage_ids = {it.outage_id for it in share.periods if it.outage_id is not None}
@@ -169,7 +205,7 @@ class IncidentRecord:
                 outage = Fault(key, self._incidents[key].condition)
                 self._credit_wait([outage], start, share.end, instance)
 
-    def note_delay(self, entry: ev.Entry, event: ev.Delayed | ev.Lost, view: ClusterState) -> None:
+    def _note_delay(self, entry: ev.Entry, event: ev.Delayed | ev.Lost, view: ClusterState) -> None:
         """Note whether a message has waited long for a narrow link, or found its queue full."""
         if isinstance(event, ev.Lost):
             seconds = LONG_QUEUE_SECONDS if event.reason == ev.QUEUE_FULL else 0.0
@@ -179,6 +215,50 @@ class IncidentRecord:
         self._queueing = self._queueing.with_wait(seconds, entry.t)
         if self._queueing.seconds_at(entry.t) != before:
             self._review(entry, view)
+
+    def note_fate(self, entry: ev.Entry, event: ev.Lost | ev.Delayed, view: ClusterState) -> None:
+        """Note whether a message is lost or delayed on purpose, or by a narrow link."""
+        if view.fault_rules.bandwidth:
+            self._note_delay(entry, event, view)
+        deed = deed_of(event, view.header, has_adversary=view.fault_rules.has_adversary)
+        view.takeovers.claim_deeds.on_fate(entry, event, deed)
+        if deed and (line := view.messages.line_of(event.message)):
+            self.hindrances.add(line, deed)
+
+    def note_lab_time(self, entry: ev.Entry, view: ClusterState) -> None:
+        """Note what the lab holds while time passes, before the view applies `entry`."""
+        if self.latest_entry and entry.t > self.latest_entry.t:
+            self.hindrances.find_held(view, entry.t)
+            self.review_deeds(self.latest_entry, view)
+
+    def review_deeds(self, entry: ev.Entry, view: ClusterState) -> None:
+        """Begin and end periods at `entry`, so that the current ones are the deeds that matter."""
+        causes = self.hindrances.causes(view)
+        current = [period for period in self._deed_periods if period.end == inf]
+        if {period.cause for period in current} == set(causes):
+            return
+        periods = []
+        for period in self._deed_periods:
+            if period in current and period.cause not in causes:
+                self._extend_deed(period.faults[0], entry, view)
+                period = period._replace(end=entry.t)  # noqa: PLW2901
+            periods.append(period)
+        for cause in causes:
+            if all(period.cause != cause for period in current):
+                recent = CauseHistory(tuple(periods)).since(entry.t - AFTERMATH_SECONDS).recent
+                repeated = (it.faults[0] for it in recent if it.cause.faults == cause.faults)
+                (condition,) = cause.faults
+                fault = next(repeated, None) or Fault(
+                    self._begin(condition, entry, view), condition
+                )
+                self._extend_deed(fault, entry, view)
+                periods.append(CausePeriod(cause, (fault,), entry.t))
+        self._deed_periods = tuple(periods[-MAX_PAST_PERIODS:])
+
+    def _extend_deed(self, fault: Fault, entry: ev.Entry, view: ClusterState) -> None:
+        """Let the incident of a deed end at `entry`. It is never current, and repeats extend it."""
+        if fault.incident_id in self._incidents:
+            self._end(fault.incident_id, entry, view)
 
     def _credit_wait(
         self, faults: Sequence[Fault], start: float, end: float, instance: int
@@ -228,16 +308,16 @@ class IncidentRecord:
             CausePeriod(cause, (fault,), before.t, after.t)
         )
 
-    def _note_takeover(self, entry: ev.Entry, view: ClusterState, *, is_by_user: bool) -> None:
+    def _note_takeover(self, entry: ev.Entry, view: ClusterState, deed: Deed | None) -> None:
         seconds = None
-        if not is_by_user and (period := self.cause_history.takeover_cause(entry.t)):
+        if deed is None and (period := self.cause_history.takeover_cause(entry.t)):
             faults = period.faults
             is_direct = period.cause.mechanism is Mechanism.LOST_PRIMARY and not period.is_sequel
             if is_direct and not any(it.is_partial for it in self._members(faults)):
                 seconds = entry.t - period.start
         else:
-            kind = IncidentKind.USER_TAKEOVER if is_by_user else IncidentKind.TAKEOVER
-            condition = Condition(kind, (self.primary,))
+            kind = IncidentKind.STAGED_TAKEOVER if deed else IncidentKind.TAKEOVER
+            condition = Condition(kind, (self.primary,), deed.words if deed else "")
             key = self._begin(condition, entry, view)
             self._end(key, entry, view)
             faults = (Fault(key, condition),)
@@ -372,8 +452,8 @@ class IncidentRecord:
             self.version += 1
             return
         last = view.matrix.highest
-        if incident.kind in OUTAGES and view.pending:  # they wait for the next instance
-            last = max(last, incident.first)
+        if incident.kind in {*OUTAGES, IncidentKind.HINDERED} and view.pending:
+            last = max(last, incident.first)  # they wait for the next instance
         is_partial = incident.is_partial or _is_inferred(incident.kind, entry)
         ended = incident._replace(
             end_seq=entry.seq,
@@ -420,12 +500,6 @@ class IncidentRecord:
         start = max(not_missed + 1, lacking.run_start(first - 1))
         unasked = view.matrix.coverage.unasked[name]
         return next((at for at in range(start, first) if at not in unasked), first)
-
-
-def _is_outbid(number: ProposalNumber, view: ClusterState) -> bool:
-    """Return whether too few acceptors are left to vote under `number`, as after late promises."""
-    willing = [node for node in view.acceptors if node.number is None or node.number <= number]
-    return len(willing) < votes_needed(view)
 
 
 def _next_undecided(view: ClusterState) -> int:

@@ -15,8 +15,8 @@ MOMENT_SECONDS: Final = 0.01
 def describe(incident: Incident) -> str:
     """Return a clause such as "A1 A2 were down for 9.0 s", or "A5 is down" while it lasts."""
     clause = state_clause(incident.condition, is_past=incident.is_over)
-    is_instant = incident.kind in (IncidentKind.TAKEOVER, IncidentKind.USER_TAKEOVER)
-    if incident.end is None or is_instant:
+    is_instant = incident.kind in (IncidentKind.TAKEOVER, IncidentKind.STAGED_TAKEOVER)
+    if incident.end is None or is_instant or incident.kind is IncidentKind.HINDERED:
         return clause
     at_least = "at least " if incident.is_partial else ""
     seconds = incident.seconds(incident.end)
@@ -50,13 +50,17 @@ def name_cause(faults: Iterable[Condition]) -> str:
 
 
 def _grouped(faults: Iterable[Condition]) -> list[Condition]:
-    """Return the faults, with one for all nodes that are away in the same way."""
-    groups: dict[Condition, list[str]] = {}
-    for fault in faults:
-        key = Condition(fault.kind) if fault.kind in NODE_FAULTS else fault
-        groups.setdefault(key, []).extend(fault.nodes)
+    """Return the faults, with one for all nodes or messages that have met the same fate."""
+    groups: dict[Condition, list[Condition]] = {}
+    for fault in dict.fromkeys(faults):
+        key = Condition(fault.kind) if fault.kind in NODE_FAULTS else fault._replace(messages=())
+        groups.setdefault(key, []).append(fault)
     return [
-        key._replace(nodes=tuple(sorted(nodes, key=column_order))) for key, nodes in groups.items()
+        key._replace(
+            nodes=tuple(sorted((name for it in group for name in it.nodes), key=column_order)),
+            messages=tuple(name for it in group for name in it.messages),
+        )
+        for key, group in groups.items()
     ]
 
 
