@@ -115,7 +115,7 @@ LOSSES: Final = {
     "partition": "the network is split",
     "loss": "the network dropped it",
     "queue full": "the sender's link was full",
-    "drop": "the scenario dropped it",
+    "drop": "it was dropped on purpose",
     ev.BY_USER: "the user dropped it",
     **dict.fromkeys(("failed", "crashed", "broken"), "the node is down"),
 }

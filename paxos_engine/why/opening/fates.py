@@ -24,7 +24,7 @@ LOSSES: Final = {
 }
 """Why a message was lost, by the reason in the event."""
 
-_OTHER_DELAYS: Final = {"hold": "held back by the scenario", ev.QUEUED: "queued on a narrow link"}
+_OTHER_DELAYS: Final = {"hold": "held back on purpose", ev.QUEUED: "queued on a narrow link"}
 
 MILLISECOND: Final = 0.001
 

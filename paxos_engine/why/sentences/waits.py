@@ -108,7 +108,7 @@ CAUSES: Final = {
         " leader takes over after a while without heartbeats.",
         "{leader} is cut off, and nobody has taken over yet",
     ),
-    "hindered": ("It is held up because {deeds}.", "{deeds}"),
+    "hindered": ("It waits because {deeds}.", "{deeds}"),
     "goes on": ("It is under way, and a leader can answer it.", "under way"),
 }
 """Cause -> (full sentence, short form for the status line)."""
@@ -128,7 +128,7 @@ SENTENCES: Final = {
     "past unknown gap": (
         "{leader} did not know yet what was chosen[ for #{instance}], and later commands waited."
     ),
-    "past hindered": "It was held up because {deeds}.",
+    "past hindered": "It waited because {deeds}.",
     "past duel": "{leaders} had outbid each other: rounds {first} to {last} in {seconds}.",
     "past claim": "Nobody led yet: {leader} was asking for promises under {number}.",
     "past nobody yet": "Nobody had led yet.",

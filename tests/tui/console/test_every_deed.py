@@ -15,7 +15,7 @@ from paxos_engine.scenarios.actions import USAGES
 from paxos_tui.console.actions import ACTIONS, CHANGING_GROUPS, PALETTE_ACTIONS, resolve
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from tests.tui.driving import open_console
-from tests.tui.lab_driving import open_lab
+from tests.tui.lab_driving import LabDriver, open_lab
 from tests.tui.slow_driving import is_flying
 from tests.why.places import Places, scripted
 
@@ -244,6 +244,20 @@ def test_every_key_has_a_case():
     """The cases of the keys are slow, and a new key must fail at once."""
     assert set(CHANGING_KEYS) == set(KEY_CASES)
     assert {action.keys for action in LAB_ACTIONS} == {*LAB_KEY_CASES, *LAB_KEYS_WITHOUT_MOVE}
+
+
+@pytest.mark.slow
+async def test_the_lab_of_a_live_cluster_names_the_messages_that_it_holds():
+    async with open_console((80, 24)) as console:
+        await console.submit("set a 0")
+        await console.wait_for_answers(1)
+        lab = LabDriver(console.app, console.pilot)
+        await lab.keys("O M")
+        await lab.type("wait 2 s")
+        assert "accepts were held back on purpose" in lab.status()
+        text = await lab.why("E")
+        assert "accepts were held back on purpose" in text
+        assert "only have to wait" not in text
 
 
 @pytest.mark.parametrize(("play", "name"), PLAYS)

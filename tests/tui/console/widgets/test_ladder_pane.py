@@ -63,7 +63,7 @@ async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_clos
         ]
         while "promise 2 of 3" not in console.cursor_row():
             await console.press("down")
-        assert "A1 to L1  lost: the scenario dropped it" in console.screen()
+        assert "A1 to L1  lost: it was dropped on purpose" in console.screen()
         await console.go_up_to("accepted #3 [CHOSEN]")
         await console.press("m")
         assert rows(console) == closed
