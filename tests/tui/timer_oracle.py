@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import pytest
 
+from paxos_engine.node.inputs import Turn
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat
 from paxos_tui.console.widgets.timer_line import TimerLine
@@ -82,7 +83,7 @@ class Timers:
             elif isinstance(entry.event, ev.TimerSet):
                 reports.append(entry)
             if entry.node.startswith("L"):
-                _note_timer(entry, replay.roles[entry.node], timers)
+                _note_timer(entry, _role_at(entry, replay), timers)
             if entry.seq in self._frames:
                 running = {name: it for name, it in timers.items() if name not in down}
                 moments.append((entry, running, beats.copy()))
@@ -149,6 +150,20 @@ def _note_heartbeat(entry, beats):
             beats[entry.node, entry.node] = entry.t
         case ev.HeartbeatHeard(from_=sender):
             beats[sender, entry.node] = entry.t
+
+
+def _role_at(entry, replay):
+    """Return an entry's role. A replay puts off a turn without events, as after a start."""
+    index = list(replay.roles).index(entry.node)
+    node = replay.nodes[index]
+    for _, item in replay._inputs[index]:
+        if not isinstance(item, Turn) or item.now > entry.t:
+            break
+        trial = node.copy()
+        if trial.apply(item):
+            break
+        node = trial
+    return node.role
 
 
 def _note_timer(entry, leader, timers):

@@ -16,6 +16,7 @@ from paxos_tui.web.protocol import MAX_BUTTONS
 from tests.tui.arrows import Arrows
 from tests.tui.driving import lines_of
 from tests.tui.slow_driving import is_flying, real_time, row_with, slow_console, submit_until_flying
+from tests.tui.timer_oracle import Timers
 from tests.virtual_time import current_runner
 
 UNTRUE = re.compile(r"\blate\b|later|waited|again|ADVERSARY|outage")
@@ -446,6 +447,7 @@ async def test_a_walk_among_the_fault_keys_is_safe_and_truly_drawn(seed, tmp_pat
     async with slow_console(seed=seed, data_dir=tmp_path if seed % 2 else None) as console:
         cluster = console.cluster
         arrows = Arrows(console, monkeypatch)
+        timers = Timers(console, monkeypatch)
         times = []
         for key in rng.choices(WALK_KEYS, k=50):
             await console.press(key)
@@ -459,12 +461,17 @@ async def test_a_walk_among_the_fault_keys_is_safe_and_truly_drawn(seed, tmp_pat
         await console.press("escape", "escape", "end", "plus", "plus", "plus", "minus")
         await console.submit("incr n")
         await asyncio.sleep(5)
-        await console.press("number_sign")
-        await console.type(f"event {rng.choice(arrows.sent_seqs) - 1}")
-        await console.press("space")
-        await asyncio.sleep(20)
+        for seq in rng.choices(arrows.sent_seqs, k=5):
+            await console.press("number_sign")
+            await console.type(f"event {seq - 1}")
+            await console.press("space")
+            await asyncio.sleep(20)
+            if arrows.checked["playback"]:  # not if all go to a failed node, or too many to fit
+                break
         arrows.verify()
         assert arrows.checked.keys() == {"present", "playback"}
+        await timers.verify()
+        assert timers.checked.keys() >= {"present", "heartbeat"}
         await console.press("escape", "end", "r", "plus", "plus", "plus")
         cluster.faults.clear()
         answer = cluster.submit("set z 1")
