@@ -130,7 +130,7 @@ def test_a_harmless_deed_is_not_the_cause_of_a_failover(deed):
 
 def test_heartbeats_that_were_dropped_long_ago_explain_no_takeover():
     dropping = ("drop heartbeat L1->L2", 0.3, "release heartbeat *->*")
-    takeovers = Places(scripted(1, *dropping, 1, "fail A1,A2", 1, "recover A1,A2", 2)).takeovers
+    takeovers = Places(scripted(1, *dropping, 1, "fail A1,A2", 1.2, "recover A1,A2", 2)).takeovers
     assert_all_say(takeovers, without="on purpose")
 
 
