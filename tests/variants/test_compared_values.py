@@ -55,6 +55,13 @@ def test_the_order_of_any_kind_of_dict_is_compared_apart_from_its_items(kind):
     assert without(one, [DICT_ORDER]) != without(other, [DICT_ORDER])
 
 
+def test_the_search_sees_an_item_move_in_an_ordered_dict():
+    role = holding(OrderedDict(a=1, b=2))
+    before = frozen(role)
+    role.extra.move_to_end("a")
+    assert frozen(role) != before
+
+
 def test_the_search_tells_kinds_of_dict_and_their_defaults_apart():
     dicts = [{}, OrderedDict(), Counter(), defaultdict(int), defaultdict(list)]
     assert len({frozen(holding(each)) for each in dicts}) == len(dicts)

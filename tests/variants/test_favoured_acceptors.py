@@ -78,9 +78,8 @@ def test_a_finding_of_a_leader_that_treats_them_alike_needs_no_second_search(tmp
     assert search.moves.symmetric
 
 
-def proposals_of(search):
-    search.run()
-    return {value for state in search.came_from for _, value in search.moves.proposed(state[0])}
+def proposals_in(search, states):
+    return {value for state in states for _, value in search.moves.proposed(state[0])}
 
 
 @pytest.mark.parametrize("order", list(permutations(["A1", "A2", "A3"], 2)))
@@ -90,7 +89,11 @@ def test_a_leader_meets_the_acceptors_under_every_naming(order, tmp_path):
             from paxos_engine.roles.values import NOOP
             return NOOP if tuple(self.promises) == {order} else own
     """
-    assert NOOP in proposals_of(new_search(tmp_path, body, leaders=1))
+    search = new_search(tmp_path, body, leaders=1)
+    search.run()
+    *_, idle = search.moves.start
+    with_an_idle_acceptor = [state for state in search.came_from if idle in state[1:]]
+    assert NOOP in proposals_in(search, with_an_idle_acceptor)
 
 
 def test_a_leader_may_remember_acceptors_by_name(tmp_path):
@@ -140,11 +143,13 @@ def test_a_late_promise_of_any_acceptor_reaches_a_leader_that_reacts_to_it(name,
         def _on_promise(self, envelope, promise, now, effects):
             from paxos_engine.roles.messages import Accept
             from paxos_engine.roles.values import NOOP
-            if self._phase_one is None and envelope.sender == {name!r}:
+            if self._proposals.in_flight and envelope.sender == {name!r}:
                 effects.send("A1", Accept(promise.number._replace(round=9), 1, NOOP, 0))
             super()._on_promise(envelope, promise, now, effects)
     """
-    assert NOOP in proposals_of(new_search(tmp_path, body, "leader", acceptors=2, leaders=1))
+    search = new_search(tmp_path, body, "leader", acceptors=2, leaders=1)
+    search.run()
+    assert NOOP in proposals_in(search, search.came_from)
 
 
 @pytest.mark.slow

@@ -73,6 +73,22 @@ READS_ITS_OWN_PHASE_ONE = """
 
 LEASE = IGNORES_A_MESSAGE.format(test="now > 0.05")
 
+LEASE_AFTER_A_CRASH = f"""{IGNORES_A_MESSAGE.format(test="self.is_restored and now > 0.05")}
+    is_restored = False
+    def restore(self, records, mark):
+        self.is_restored = True
+        super().restore(records, mark)
+"""
+
+FORGETS_AT_TIME_ZERO = """
+    class Forgets(RIGHT.acceptor_protocol):
+        def report(self):
+            return None
+    def receive(self, envelope, now):
+        self._protocol = RIGHT.acceptor_protocol if now else self.Forgets
+        return super().receive(envelope, now)
+"""
+
 
 @pytest.fixture(autouse=True)
 def in_an_empty_folder(tmp_path):
@@ -114,6 +130,12 @@ def test_randomness_is_not_taken_for_the_time_or_a_wrong_copy(field, test, tmp_p
         search(tmp_path, field, body)
 
 
+def test_a_rare_chance_is_named_if_the_search_has_met_it(tmp_path):
+    body = IGNORES_A_MESSAGE.format(test="next(self.draws, False)") + "    draws = iter([True])"
+    with pytest.raises(SearchRefused, match="seems to depend on randomness"):
+        search(tmp_path, "acceptor", body)
+
+
 def test_a_leader_that_only_its_twin_lets_reach_a_large_quorum_gets_no_pass(tmp_path):
     body = IGNORES_A_MESSAGE.format(test="envelope.id in self.seen")
     with pytest.raises(SearchRefused, match="L1 seems to depend on the ids of messages"):
@@ -127,16 +149,9 @@ def test_each_acceptor_has_a_twin(tmp_path):
 
 
 def test_the_clock_runs_on_after_a_crash(tmp_path):
-    body = IGNORES_A_MESSAGE.format(test="self.is_restored and now > 0.05")
-    body += """\
-    is_restored = False
-    def restore(self, records, mark):
-        self.is_restored = True
-        super().restore(records, mark)
-    """
-    assert search(tmp_path, "acceptor", body).verdict == "safe"
+    assert search(tmp_path, "acceptor", LEASE_AFTER_A_CRASH).verdict == "safe"
     with pytest.raises(SearchRefused, match="seems to depend on the time"):
-        search(tmp_path, "acceptor", body, crashes=True)
+        search(tmp_path, "acceptor", LEASE_AFTER_A_CRASH, crashes=True)
 
 
 def test_a_twin_must_write_the_same_records(tmp_path):
@@ -203,6 +218,23 @@ def test_the_exhaustive_search_alone_gives_no_verdict(tmp_path):
     code, out, err = explore(write_variant(tmp_path, "acceptor", LEASE), "--exhaustive")
     assert (code, out) == (2, "")
     assert "cannot judge mine.py: A1 seems to depend on the time" in " ".join(err.split())
+
+
+def test_harm_that_only_the_simplified_world_has_is_explained(tmp_path):
+    code, _, err = explore(
+        write_variant(tmp_path, "acceptor", FORGETS_AT_TIME_ZERO), "--exhaustive"
+    )
+    assert code == 2
+    assert "A1 seems to depend on the time" in " ".join(err.split())
+
+
+@pytest.mark.slow
+def test_the_other_exhaustive_searches_still_look_for_harm(tmp_path):
+    file = write_variant(tmp_path, "acceptor", LEASE_AFTER_A_CRASH)
+    _, out, _ = call("explore", "--rule", file, "--acceptors=1", "--runs=2", "--jobs=1", "--json")
+    report = json.loads(out)
+    assert "the time" in report["search_refused"]
+    assert [search["crashes"] for search in report["searches"]] == [False, False]
 
 
 @pytest.mark.slow

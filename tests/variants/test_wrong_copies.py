@@ -247,6 +247,28 @@ def test_harm_that_needs_one_order_of_a_dict_is_found(order, tmp_path):
     assert check_entries(play_path(found.path).entries).violation
 
 
+def test_each_order_of_a_dict_is_searched_if_a_node_reads_it(tmp_path):
+    body = """
+        heard = dict()
+        def receive(self, envelope, now):
+            from paxos_engine.roles.messages import Nack
+            effects = super().receive(envelope, now)
+            if len(self.heard) == 2:  # a step after the one in which the two orders meet
+                first = next(iter(self.heard))
+                effects.send(first, Nack(self.highest, instance=1, promised=self.highest))
+            if type(envelope.message).__name__ == "Prepare":
+                self.heard = self.heard | {envelope.sender: True}
+            return effects
+    """
+    rules = load_variant(write_variant(tmp_path, "acceptor", body)).classes
+    search = Search(Bounds(1, rounds=1, rules=rules))
+    assert search.run().verdict == "safe"
+    steps = search.moves.acceptor_steps
+    orders = {tuple(steps.role(state).heard) for state in range(len(steps))}
+    assert orders >= {("L1", "L2"), ("L2", "L1")}
+    assert not steps.does_order_matter()
+
+
 def test_a_pass_of_the_exhaustive_search_names_its_assumption(tmp_path):
     file = write_variant(tmp_path, "acceptor_protocol", "def report(self): return super().report()")
     code, out, _ = explore(file, "--exhaustive", "--acceptors", "2")
