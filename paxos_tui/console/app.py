@@ -139,11 +139,8 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
             driver_class=None if os.environ.get("TEXTUAL_DRIVER") else HangupSafeDriver
         )
         self.stylesheet = IncrementalStylesheet(variables=self.get_css_variables())
-        themes = (*load_shipped(), *extra_themes)
-        for custom_theme in themes:
-            self.register_theme(custom_theme)
+        self.theme_names = self._register_themes((*load_shipped(), *extra_themes))
         self.theme = theme
-        self.theme_names = tuple(theme.name for theme in themes)
         self.cluster = cluster
         found = timeline
         if cluster is not None and (timeline is None or not timeline.is_live):
@@ -196,6 +193,12 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
         self._last_frame = runner.clock()
         self._heartbeat_step: object = None
         self._violation_shown = False
+
+    def _register_themes(self, themes: Sequence[Theme]) -> tuple[str, ...]:
+        """Register `themes`, and return their names."""
+        for theme in themes:
+            self.register_theme(theme)
+        return tuple(theme.name for theme in themes)
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
         """Return defaults for the console's own colour variables."""
