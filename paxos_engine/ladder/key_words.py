@@ -2,19 +2,22 @@
 
 import re
 from collections.abc import Iterator
+from typing import Final
 
 from paxos_engine.ladder.label_parts import LabelPart
 from paxos_engine.ladder.short_labels import shortened
 
+_INSTANCE: Final = re.compile(r"#\d+")
+
 
 def has_key_words(text: str, label: list[LabelPart]) -> bool:
     """Return whether `text` still has the key words of `label`, in any of their forms."""
-    return all(re.search(_key_pattern(part), text) for part in label)
+    return all(_has_key_word(text, part) for part in label)
 
 
 def key_labels(label: list[LabelPart]) -> Iterator[list[LabelPart]]:
     """Yield ever shorter labels that give up the other words of `label`, which has key words."""
-    keys = [part for part in label if _key_pattern(part)]
+    keys = [part for part in label if not _has_key_word("", part)]
     short = [LabelPart(part.short or part.text, part.tone) for part in keys]
     noun = LabelPart(label[0].text.removesuffix(" again"), "what")
     if noun.text == "promise":  # the reported value says more than the noun
@@ -29,10 +32,10 @@ def key_labels(label: list[LabelPart]) -> Iterator[list[LabelPart]]:
     yield from ([noun, *short], [noun, *bare], short, bare)
 
 
-def _key_pattern(part: LabelPart) -> str:
-    """Return a pattern for all forms of a key word, or "" if `part` is none."""
-    if part.tone == "number" and (instance := re.match(r"#\d+", part.text)):
-        return rf"{instance[0]}\b|\d instances"
+def _has_key_word(text: str, part: LabelPart) -> bool:
+    """Return whether `text` has a form of the key word in `part`; True if `part` has none."""
+    if part.tone == "number" and (instance := _INSTANCE.match(part.text)):
+        return instance[0] in _INSTANCE.findall(text) or bool(re.search(r"\d instances", text))
     if part.tone in ("chosen", "wrong") and part.text.startswith("["):
-        return "CHOSEN|VALUE"
-    return "reports|had accepted" if part.short == "reports" else ""
+        return "CHOSEN" in text or "VALUE" in text
+    return part.short != "reports" or "reports" in text or "had accepted" in text
