@@ -27,23 +27,22 @@ class MilestoneFinder:
         self._has_sockets = False
         self._outside_line = 0  # of the last event from outside
 
-    @property
-    def _is_real_time(self) -> bool:
-        return self._has_sockets and not self.is_scripted
-
     def apply(self, line: int, entry: Entry, ladder: Ladder, *, chooses: bool) -> None:
         """Look at the next entry, which `ladder` has; `chooses` if it is a deciding vote."""
         event = entry.event
+        is_real_time = self._has_sockets and not self.is_scripted
+        if type(event) is ev.Sent or (type(event) is ev.Delivered and is_real_time):
+            return  # most events, and never a stop
         if type(event) is ev.Submitted:
             self.commands.on_submitted(entry, event)
         elif type(event) is ev.Proposed:
             self.commands.on_proposed(entry, event)
         elif type(event) is ev.Header:
             self._has_sockets = any((event.ports or {}).values())
-        elif type(event) is ev.Delivered and not self._is_real_time:
+        elif type(event) is ev.Delivered:
             self.keys.end_key()  # a lab's clock does not part its moves
         elif is_from_outside(event):
-            if self.keys.add(entry, ladder, is_real_time=self._is_real_time):  # one key, one stop
+            if self.keys.add(entry, ladder, is_real_time=is_real_time):  # one key, one stop
                 del self.lines[bisect_left(self.lines, self._outside_line) :]
             self._outside_line = line
             if type(event) is ev.Lost:
