@@ -156,14 +156,16 @@ class Browser[P: Page]:
 
 
 @asynccontextmanager
-async def chromium[P: Page](folder: Path, page_class: type[P]) -> AsyncIterator[Browser[P]]:
+async def chromium[P: Page](
+    folder: Path, page_class: type[P], *flags: str
+) -> AsyncIterator[Browser[P]]:
     """Run Chromium with its files in `folder`. It can reach only this machine."""
     import aiohttp  # noqa: PLC0415 - only the extra has it
 
     if CHROMIUM is None:
         raise RuntimeError("it needs Chromium")
     as_root = ["--no-sandbox"] if os.geteuid() == 0 else []
-    command = [CHROMIUM, *FLAGS, *as_root, f"--user-data-dir={folder}", "about:blank"]
+    command = [CHROMIUM, *FLAGS, *flags, *as_root, f"--user-data-dir={folder}", "about:blank"]
     quiet = subprocess.DEVNULL
     with subprocess.Popen(command, start_new_session=True, stdout=quiet, stderr=quiet) as process:
         try:

@@ -8,6 +8,7 @@ from benchmarks.browser.chromium import TIMEOUT, Page, chromium
 
 UPRIGHT = (390, 844)
 SIDEWAYS = (844, 390)
+PIXEL_RATIO = 2.625
 
 CENTRE = """((selector) => {
   const element = document.querySelector(selector);
@@ -38,7 +39,8 @@ class Phone(Page):
 
     async def resize(self, width, height, zoom=1):
         metrics = {"width": width, "height": height, "mobile": True}
-        await self.call("Emulation.setDeviceMetricsOverride", deviceScaleFactor=zoom, **metrics)
+        ratio = PIXEL_RATIO * zoom
+        await self.call("Emulation.setDeviceMetricsOverride", deviceScaleFactor=ratio, **metrics)
         await self.call("Emulation.setTouchEmulationEnabled", enabled=True)
 
     async def press(self, key, *, ctrl=False):

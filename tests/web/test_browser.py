@@ -10,7 +10,7 @@ from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
 from tests.web.browser import Tab
 from tests.web.client import server, until
-from tests.web.drawing import lose_webgl
+from tests.web.drawing import HAS_ELEMENTS, lose_webgl
 from tests.web.phone import on_phone
 
 pytestmark = [
@@ -131,6 +131,7 @@ async def test_a_lesson_is_solved_by_taps_and_a_reload_keeps_the_buttons(tmp_pat
             await phone.until("document.activeElement.id === 'name'")
             await phone.call("Input.insertText", text="Ann")
             await phone.tap("button")
+            await phone.until(HAS_ELEMENTS)  # WebGL would draw too large for an emulated phone
             await phone.solve(SOLUTIONS["log"][0])
             await phone.evaluate("document.body.remove()")
             await phone.call("Page.reload")
@@ -201,6 +202,10 @@ async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private)
             await tab.expect("move 1")
             await tab.screenshot(tmp_path / "zoomed.png")
             assert sizes_sent(tab)[-1] == zoomed[-1]
+            await tab.expect_page("move 1", ".xterm-rows")  # the zoom is an emulated ratio
+            await tab.resize(1366, 650)
+            await tab.reload()
+            await tab.expect("move 1")
             if not is_private:
                 await lose_webgl(tab)
             await tab.expect_page("move 1", ".xterm-rows")

@@ -6,6 +6,7 @@
 const FONT_SIZE = 16;
 const MIN_SIZE = { cols: 60, rows: 16 }; // MIN_SIZE in console/screens/main.py
 const CLICK_PIXELS = 5;
+const MIN_MISMATCH = 3; // in pixels: less comes from rounding
 const CONTROLS = "a, button, input, textarea, summary, .card";
 
 /** Returns whether the main pointer is a finger. */
@@ -41,11 +42,13 @@ export async function openTerminal(element, xterm, exit) {
   const fit = keepFitted(terminal, element, new xterm.FitAddon());
   try {
     const webgl = new xterm.WebglAddon();
-    webgl.onContextLoss(() => {
+    const drawWithElements = () => {
       webgl.dispose();
       fit(); // each renderer has its own size of cells
-    });
+    };
+    webgl.onContextLoss(drawWithElements);
     if (canReadCanvas()) terminal.loadAddon(webgl);
+    whenPixelsAreEmulated(element, drawWithElements);
   } catch (error) {
     console.warn(error); // without WebGL, xterm.js draws with elements
   }
@@ -63,6 +66,22 @@ export function download({ name, text }) {
   link.download = name;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
+/**
+ * A browser's preview of a device has two different pixel ratios, and the WebGL renderer mixes them.
+ * @param {HTMLElement} element
+ * @param {() => void} act
+ */
+function whenPixelsAreEmulated(element, act) {
+  const observer = new ResizeObserver(([{ devicePixelContentBoxSize, contentRect }]) => {
+    const pixels = devicePixelContentBoxSize?.[0].inlineSize; // Safari does not tell
+    if (!pixels || Math.abs(pixels - contentRect.width * devicePixelRatio) < MIN_MISMATCH) return;
+    observer.disconnect();
+    act();
+  });
+  // This has the size of the canvas, which also changes with the ratio alone.
+  observer.observe(/** @type {Element} */ (element.querySelector(".xterm-screen")));
 }
 
 // The WebGL renderer reads its glyphs back from a canvas, which privacy settings scramble.
