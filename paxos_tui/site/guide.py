@@ -5,7 +5,9 @@ from typing import Final
 import msgspec
 
 from paxos_engine import ClusterView
-from paxos_engine.trace.view.reachability import required_quorum
+from paxos_engine.roles.values import ZERO
+from paxos_engine.trace.view.reachability import newest_primary, required_quorum
+from paxos_tui.picture.status import failed_primary
 
 
 class GuideLine(msgspec.Struct, frozen=True):
@@ -42,7 +44,7 @@ class Guide:
 
     def __init__(self) -> None:
         self._has_read_first_step = False
-        self._primary = ""  # the last one seen, until it has been replaced
+        self._primary = ""  # the leader that `p` acts on, until it is down
         self._last_before_failure: int | None = None  # the highest instance that was proposed
         self._ending: GuideLine | None = None
 
@@ -53,8 +55,9 @@ class Guide:
 
     def proceed(self, view: ClusterView) -> bool:
         """Take a click on the button; return whether it asks to fail the primary."""
+        named = self._primary
         self._observe(view)
-        was_asking = self.asks_for_failure
+        was_asking = self.asks_for_failure and named == self._primary
         self._has_read_first_step = True
         return was_asking
 
@@ -63,18 +66,19 @@ class Guide:
         self._observe(view)
         if self._ending is not None:
             return self._ending
+        obstacle = _obstacle(view, has_load)
         if self._last_before_failure is not None:
-            return GuideLine(3, _obstacle(view, has_load) or self._takeover_text(view))
+            return GuideLine(3, obstacle or self._takeover_text(view))
         if self._has_read_first_step:
-            return self._second_step(view)
-        if not view.chosen_count:
-            return GuideLine(1, _obstacle(view, has_load) or f"{COLUMNS} Here comes the first…")
+            return GuideLine(2, obstacle) if obstacle else self._second_step(view)
+        if obstacle or not view.chosen_count:
+            return GuideLine(1, obstacle or f"{COLUMNS} Here comes the first…")
         chosen = "When most have voted, the value is CHOSEN: it can never change."
         return GuideLine(1, f"{COLUMNS} {chosen}", "Next")
 
     def _second_step(self, view: ClusterView) -> GuideLine:
         if self._primary not in view.primaries:
-            return GuideLine(2, _obstacle(view, has_load=True) or NO_PRIMARY)
+            return GuideLine(2, NO_PRIMARY)
         text = f"{self._primary}★ is the primary: the computer that proposes the values."
         return GuideLine(2, f"{text} What if it fails? Press p to find out.", "Make it fail")
 
@@ -86,19 +90,21 @@ class Guide:
         return f"{self._primary}, which proposed the values, is down. Another takes over…"
 
     def _successor(self, view: ClusterView) -> str:
-        return next((name for name in view.primaries if name != self._primary), "")
+        """Return the primary that came after ours, or "". An older one may not know its fate."""
+        ours = view.nodes[self._primary].number or ZERO
+        return newest_primary(it for it in view.leaders if (it.number or ZERO) > ours) or ""
 
     def _observe(self, view: ClusterView) -> None:
         if self._ending is not None:
             return
         old = view.nodes.get(self._primary)
-        successor = self._successor(view)
+        successor = old and self._successor(view)
         if self._last_before_failure is None:
             if old is not None and old.status != "up":
                 self._last_before_failure = view.matrix.highest
                 self._has_read_first_step = True
-            elif len(view.primaries) == 1:
-                self._primary = view.primaries[0]
+            elif primary := failed_primary(view) or newest_primary(view.leaders):
+                self._primary = primary
         elif self._primary in view.primaries and not successor:  # it came back in time
             self._last_before_failure = None
         elif successor and (first := _first_chosen(view, successor, self._last_before_failure)):

@@ -3,6 +3,7 @@
 import pytest
 
 from paxos_engine import ClusterConfig
+from paxos_engine.trace.view.reachability import newest_primary
 from paxos_tui.site.guide import NO_LOAD, TOO_FEW, TOO_FEW_DISKS, Guide
 from tests.runtime.driving import new_cluster, until
 
@@ -27,6 +28,14 @@ class Visit:
     def see(self, text):
         until(lambda: text in self.line().text)
         return self.line()
+
+    def split(self):
+        """Cut the primary off, until another leads too. Return the old and the new one."""
+        (old,) = self.view().primaries
+        self.line()
+        self.cluster.faults.partition([{old, "A1"}, set(self.cluster.nodes) - {old, "A1"}])
+        until(lambda: self.line() and len(self.view().primaries) == 2)
+        return old, newest_primary(self.view().leaders)
 
     def click(self):
         return self.guide.proceed(self.view())
@@ -90,6 +99,53 @@ def test_a_primary_that_comes_back_at_once_is_no_takeover(visit):
     visit.see("is down")
     visit.cluster.recover(primary)
     assert visit.see("is the primary").step == 2
+
+
+def test_an_obstacle_comes_first_in_every_step(visit):
+    visit.cluster.submit("a").result()
+    (primary,) = visit.view().primaries
+    for step, go_on in enumerate((visit.click, lambda: visit.cluster.fail(primary), None), 1):
+        until(lambda step=step: visit.line().step == step)
+        visit.cluster.faults.partition([{"A1"}, set(visit.cluster.nodes) - {"A1"}])
+        line = visit.see("The network is cut")
+        assert (line.step, line.button) == (step, "")
+        visit.cluster.faults.heal()
+        until(lambda: "cut" not in visit.line().text)
+        if go_on:
+            go_on()
+
+
+def test_of_two_primaries_it_names_the_one_that_p_fails(visit):
+    visit.click()
+    _, new = visit.split()
+    visit.cluster.faults.heal()
+    assert visit.see("is the primary").text.startswith(new)
+    assert len(visit.view().primaries) == 2
+
+
+def test_it_does_not_ask_for_a_p_that_would_recover_an_earlier_primary(visit):
+    visit.click()
+    old, new = visit.split()
+    visit.cluster.fail(old)
+    visit.cluster.faults.heal()
+    assert visit.see(f"{new}★ took over").step == 3
+
+
+def test_an_earlier_primary_that_has_not_heard_of_its_end_is_no_successor(visit):
+    old, new = visit.split()
+    visit.cluster.fail(new)
+    visit.cluster.faults.heal()
+    visit.see(f"{new}, which proposed the values, is down")
+    assert visit.view().primaries == [old]
+
+
+def test_a_click_that_was_meant_for_an_earlier_primary_fails_none(visit):
+    visit.click()
+    (old,) = visit.view().primaries
+    visit.see(f"{old}★ is the primary")
+    visit.cluster.faults.partition([{old}, set(visit.cluster.nodes) - {old}])
+    until(lambda: len(visit.view().primaries) == 2)
+    assert not visit.click()
 
 
 def test_it_says_why_nothing_is_chosen(visit):
