@@ -10,10 +10,9 @@ from textual.binding import Binding
 from textual.screen import Screen
 from textual.widgets import Input, OptionList
 
-from paxos_tui.console.actions import Action
+from paxos_tui.console.actions import CHANGING_GROUPS, Action
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.keymap import find_action
-from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.commands import palette_actions
 from paxos_tui.console.screens.prompt import DialogScreen, PromptScreen
 from paxos_tui.console.widgets.footer import FooterEntry
@@ -21,7 +20,7 @@ from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.guide import TASK_KEYS
 from paxos_tui.course.session import LessonSession
 from paxos_tui.prose import readable
-from paxos_tui.web.cluster_buttons import cluster_bar
+from paxos_tui.web.cluster_buttons import action_button, cluster_bar
 from paxos_tui.web.lesson_buttons import lesson_buttons
 from paxos_tui.web.protocol import MAX_BUTTONS, Button, ButtonBar, LessonText, TextField
 
@@ -90,7 +89,7 @@ def _main_buttons(app: PaxosApp) -> list[Button]:
     if is_in_past or app.main.table() is not None:  # a swipe or a tap has selected a line
         enter = [button for button in usual if button.key == "enter"]
         usual = [button for button in usual if button.key != "enter"]
-        last = [*enter, _button(find_action("now")), *last]
+        last = [*enter, action_button(app, find_action("now")), *last]
     return [*usual[: MAX_BUTTONS - len(last)], *last]
 
 
@@ -105,12 +104,25 @@ def _palette_buttons(app: PaxosApp) -> Iterator[Button]:
     timeline = app.timeline
     in_lab = app.handlers.in_lab if timeline.takes_moves else ()
     for action in palette_actions(timeline, {*app.handlers.usual, *in_lab}):
-        if action.keys and not refusal(timeline, action.name, action.args):
-            yield _button(action)
+        if action.keys and _applies(app, action):
+            yield action_button(app, action)
 
 
-def _button(action: Action) -> Button:
-    return Button(action.key_label, action.title)
+def _applies(app: PaxosApp, action: Action) -> bool:
+    """Return False for a key that would only say that it belongs to another view."""
+    timeline = app.timeline
+    is_lesson = as_lesson(timeline) is not None
+    narrated = timeline.narrated
+    conditions = {
+        **dict.fromkeys(("course.hint", "course.solution"), is_lesson),
+        "look.next_scenario": is_lesson or narrated,
+        "time.other_rules": narrated and narrated.scenario.wrong_rule,
+        "time.violation": timeline.violation or not timeline.is_live,
+        "enter.resume": app.viewer.last_lab,
+    }
+    if action.group in CHANGING_GROUPS:
+        return timeline.is_live or timeline.takes_moves
+    return bool(conditions.get(action.name, True))
 
 
 def _dialog_buttons(screen: Screen[object]) -> list[Button]:

@@ -3,7 +3,7 @@
 from typing import Final
 
 from paxos_engine.trace.view.reachability import newest_primary
-from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.actions import ACTIONS, Action
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.live_cluster import LiveCluster
@@ -30,24 +30,38 @@ def _switch(key: str, turn_on: str, turn_off: str, is_on: bool) -> Button:
     return Button(key, turn_off if is_on else turn_on, is_on)
 
 
+def action_button(app: PaxosApp, action: Action) -> Button:
+    """Return the button of an action. One that switches a node names it, in the lab too."""
+    key = action.key_label
+    node = str(action.args[0]) if action.name == "nodes.toggle" else app.main.selected_node
+    cluster = app.cluster if app.timeline.is_live else None
+    seen = (app.timeline.latest if cluster else app.timeline.view).nodes.get(node)
+    if seen is None:
+        return Button(key, action.title)
+    status = cluster.status(node) if cluster and node in cluster.nodes else seen.status
+    if action.name in ("nodes.toggle", "nodes.toggle_focus"):
+        return _switch(key, f"fail {node}", f"recover {node}", status not in ("up", "joining"))
+    if action.name == "nodes.pause":
+        return _switch(key, f"pause {node}", f"resume {node}", status == "paused")
+    if "wipe" in action.args:
+        return _switch(key, f"wipe {node}", f"new disk for {node}", seen.needs_disk)
+    return Button(key, action.title)
+
+
 def _fault_buttons(app: PaxosApp, cluster: LiveCluster) -> list[Button]:
     """Like the keys, these ask the cluster, since the view of a stopped one lags behind."""
     view = app.timeline.latest
     primary = failed_primary(view) or newest_primary(view.leaders)
-    selected = cluster.status(node) if (node := app.main.selected_node) in cluster.nodes else "up"
     faults = cluster.faults
     has_follower = any(it.phase == "following" and it.status == "up" for it in view.leaders)
     return [
         _switch("p", "fail primary", f"recover {primary}", cluster.is_failed(primary))
         if primary
         else Button("p", "fail primary", is_disabled=True),
-        _switch("1", "fail A1", "recover A1", cluster.is_failed("A1")),
         _switch("x", "partition", "heal", faults.is_partitioned),
         _switch("w", "start load", "stop load", bool(app.submit and app.submit.has_workload)),
         _switch("a", "adversary", "calm network", faults.profile != "calm"),
         _switch("d", "slow disks", "fast disks", faults.disk_delay > 0),
-        _switch("f", f"fail {node}", f"recover {node}", selected != "up"),
-        _switch("v", f"pause {node}", f"resume {node}", selected == "paused"),
         Button("h", "heal", is_disabled=not faults.is_partitioned),
         Button("%", "take over", is_disabled=not has_follower),
     ]

@@ -133,6 +133,44 @@ async def test_the_buttons_of_a_cluster_keep_their_places_and_say_what_they_will
             assert [key for key in shown if buttons()[key].is_disabled] == disabled.split()
 
 
+def more_labels(console):
+    return {button.key: button.label for button in button_bar(console.app).more}
+
+
+async def test_a_cluster_offers_only_its_own_keys_and_says_what_they_do_to_a_node():
+    async with open_console() as console:
+        await console.submit("x")
+        await console.press("2")
+        more = more_labels(console)
+        labels = ["recover A2", "fail A3", "fail L1", "pause L1", "wipe L1"]
+        assert [more[key] for key in "23fvD"] == labels
+        assert {"H", "V", "J", "R", "!", "backspace"}.isdisjoint(more)
+        console.app.cluster.wipe("L1")
+        await asyncio.sleep(0.5)
+        assert more_labels(console)["D"] == "new disk for L1"
+
+
+@pytest.mark.slow
+async def test_a_lab_names_its_nodes_too_and_a_scenario_offers_no_faults():
+    async with open_console() as console:
+        await console.submit("x")
+        await console.press("O")
+        await console.wait_for_text("time stands still")
+        await console.press("f")
+        await console.wait_for_text("move 1")
+        more = more_labels(console)
+        assert (more["["], more["]"], "H" in more) == ("recover L1", "fail L2", False)
+        await console.press("escape")
+        await asyncio.sleep(0.5)
+        more = more_labels(console)
+        assert (more["["], more["backspace"]) == ("fail L1", "return to the lab")
+        await console.press("o", "enter")
+        await console.wait_for_text("S01")
+        await asyncio.sleep(0.5)
+        assert "J" in more_labels(console)
+        assert {"s", "1", "x", "H"}.isdisjoint(more_labels(console))
+
+
 async def test_the_top_line_keeps_its_note_on_hidden_nodes_in_slow_motion():
     async with open_console((60, 24), ClusterConfig(acceptors=9)) as console:
         await console.press("minus")
