@@ -31,5 +31,5 @@ export function reloadWithWork(store) {
  */
 export function restoreWork(store) {
   for (const [name, text] of history.state?.unsaved ?? []) store.save(name, text);
-  history.replaceState(null, "");
+  if (history.state?.unsaved) history.replaceState(null, "");
 }

@@ -4,16 +4,22 @@ import pytest
 
 from benchmarks.browser.site import see
 from benchmarks.grading.log_variants import log_variant
+from benchmarks.grading.paxos_variants import variant
+from paxos_engine import Lab
+from paxos_tui.site.addresses import address_of
+from paxos_tui.timeline.lab import LabTimeline
 from tests.layers import ROOT
 from tests.site.browser.pages import (
     IN_BROWSER,
     SCRIPT,
     choose,
     click,
+    grade,
     holds,
     make_moves,
     opened,
     press,
+    reload,
     see_hint,
     visit,
 )
@@ -134,6 +140,42 @@ async def test_the_editor_takes_only_code_that_it_can_read_whole(site, tmp_path)
         await see_hint(page, "mine.py has replaced the text", "#message")
         await opened(page, "#grade=value")
         assert await page.evaluate("ace.edit('editor').getValue()") == text
+
+
+async def test_a_refused_file_leaves_a_grading_alone_and_a_recording_ends_it(site, tmp_path):
+    (picture := tmp_path / "photo.png").write_bytes(b"\x89PNG\r\n\x1a\n" + bytes(range(256)))
+    progress = "document.querySelector('#tools progress').value"
+    async with visit(tmp_path, f"{site}#grade") as page:
+        await opened(page, "#grade")
+        await grade(page, variant({}))  # a correct file, which takes minutes
+        await holds(page, f"{progress} > 0")
+        await choose(page, picture)
+        await see_hint(page, "photo.png is not a recording", "#message")
+        assert await page.evaluate("document.querySelector('#grade').textContent") == "Cancel"
+        await holds(page, f"{progress} > {await page.evaluate(progress)}")
+        assert "Cancelled" not in await page.evaluate("document.body.innerText")
+        await choose(page, ROOT / "tests/tui/traces/gap.jsonl")
+        await see(page, "replay gap.jsonl")
+
+
+async def test_forward_or_a_reload_to_a_file_says_to_open_it_again(site, tmp_path):
+    note = "Open saved.toml again to see it."
+    lab = Lab()
+    (file,) = lab.save(tmp_path / "saved")
+    lab.do("run-on")
+    async with visit(tmp_path, f"{site}#{address_of(LabTimeline(lab))}") as page:
+        await opened(page, "#lab=")
+        await choose(page, file)
+        await holds(page, "!location.hash")
+        await page.evaluate("history.back()")
+        await opened(page, "#lab=")
+        await page.evaluate("history.forward()")
+        await opened(page, "#live")
+        assert await page.evaluate("document.querySelector('#message').innerText") == note
+        await choose(page, file)
+        await holds(page, "!location.hash")
+        await reload(page)
+        await see_hint(page, note, "#message")
 
 
 @pytest.mark.soak
