@@ -68,7 +68,7 @@ class ActivitySeries:
         self.store.last.is_incomplete = self._has_no_events
         self.view = view
         self._plan = CALM  # as of the last fault
-        self._misdirected: tuple[float, str] | None = None  # the last retry to an absent leader
+        self._misdirected = (0.0, "")  # time and words of the last retry to an absent leader
         self._pending: OrderedDict[_CommandKey, float] = OrderedDict()  # oldest first
         self._outages: list[Outage] = []
         self._stall: Outage | None = None  # since the last answer, while commands wait
@@ -139,14 +139,16 @@ class ActivitySeries:
     def _finished(self, stall: Outage, end: float, ending: OutageEnd) -> Outage:
         client, _, _ = next(iter(self._pending), ("", "", 0))
         shares = self.view.incidents.shares(stall.start, end, client)
-        sentences = (describe_share(self.view, share) for share in shares if share.seconds)
+        shares = [share for share in shares if share.seconds]
+        sentences = [describe_share(self.view, share) for share in shares]
+        is_misdirected = self._misdirected[0] > stall.start
+        if is_misdirected and all(share.is_of_deeds for share in shares):
+            sentences.insert(0, self._misdirected[1])
         causes = list(dict.fromkeys(sentences))[:MAX_CAUSES]
         return replace(stall, end=end, ending=ending, causes=causes or [self._other_cause(stall)])
 
     def _other_cause(self, stall: Outage) -> str:
         """Return what the events show about an outage without obstacles."""
-        if self._misdirected is not None and self._misdirected[0] > stall.start:
-            return self._misdirected[1]
         if self._hole_at is not None:
             return "The cause may be among the missing events."
         if self.view.incidents.current or self._last_fault_at >= stall.start:

@@ -145,6 +145,19 @@ def test_an_ordered_claim_that_unseats_the_primary_in_vain_explains_the_wait():
     assert_all_say(waits, "ordered by the scenario")
 
 
+@pytest.mark.parametrize("wrong", [False, pytest.param(True, marks=pytest.mark.slow)])
+def test_an_ordered_claim_that_unseats_nobody_explains_no_wait(wrong):
+    waits = Places(perform(shipped_scenario("S22"), wrong).entries).waits
+    assert_all_say(waits, without="were ordered")
+
+
+@pytest.mark.slow
+def test_a_deed_does_not_displace_the_cut_that_misdirected_the_client():
+    chart = Places(perform(shipped_scenario("S03"), wrong=True).entries).waits["chart"]
+    assert chart.startswith("The client asked L1, which was cut off from the primary.")
+    assert "Accepts were delayed on purpose." in chart
+
+
 def test_a_saved_branch_has_the_users_claims_and_a_lesson_its_own():
     lab = Lab()
     lab.do("claim L2")

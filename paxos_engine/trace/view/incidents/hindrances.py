@@ -69,9 +69,9 @@ class Hindrances:
             self.by_step[found[0]] = Hindrance(deed, found[1])
             self.is_active = True
 
-    def on_claim(self, leader: str, deed: Deed | None) -> None:
-        """Note a claim. One that was ordered may leave the cluster without a primary."""
-        if deed and deed.is_order:
+    def on_claim(self, leader: str, deed: Deed | None, view: ClusterState) -> None:
+        """Note a claim. An ordered one hinders only if there is a primary that it can unseat."""
+        if deed and deed.is_order and _has_primary(view):
             self.by_step[Step(_CLAIMS, leader)] = Hindrance(Deed(f"ordered {deed.words}"), 0)
             self.is_active = True
 
