@@ -31,7 +31,7 @@ from paxos_tui.console.actions import (
 )
 from paxos_tui.console.alt_keys import AltKeyFilter
 from paxos_tui.console.crash_report import report_crash, save_unsaved_moves
-from paxos_tui.console.dialogs import Dialogs, never
+from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import (
     MAX_INDEX_LAG,
     FrameRateLimiter,
@@ -231,7 +231,7 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
         if self.cluster is not None:
             self.cluster.start()
         if self._notice:
-            self.dialogs.warn(self._notice, until=never)
+            self.dialogs.refuse(self._notice)
         self.call_after_refresh(self.frame)
         if self._fps:
             self._frame_timer = self.set_interval(1 / self._fps, self._scheduler.on_frame_timer)
@@ -348,7 +348,7 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
         elif self.screen is self.main:
             hint = "Pasted text does nothing here. Press s first."
             reason = refusal(self.timeline, "submit.one")
-            self.dialogs.warn(f"{reason}." if reason else hint)
+            self.dialogs.refuse(f"{reason}." if reason else hint)
 
     async def _press(self, event: events.Key) -> None:
         """Pass a key to Textual; for one that the user has added, the built-in key."""
@@ -360,13 +360,13 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
             return
         action = self._added_keys.action_for(event, is_typing=is_typing)
         if action is None and not is_typing and is_non_latin_letter(event):
-            self.dialogs.warn(f"Ignored {event.character}: switch to a Latin keyboard layout.")
+            self.dialogs.refuse(f"Ignored {event.character}: switch to a Latin keyboard layout.")
         elif action is None or action.keys:
             event = event if action is None else key_event(action)
             if not is_typing and self._lesson_takes(event, is_added=action is not None):
                 return
             if not is_typing and self._is_caps_lock(event.key):
-                self.dialogs.warn(
+                self.dialogs.refuse(
                     f"Ignored {event.key}. Is Caps Lock on? The key is {event.key.lower()}."
                 )
             else:
@@ -398,15 +398,15 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
         group, _ = resolve(name)
         self.main.note_action(name)
         if ignored := self._alt_keys.refusal(name):
-            self.dialogs.warn(ignored)
+            self.dialogs.refuse(ignored)
         elif self.timeline.takes_moves and group in self.handlers.in_lab:
             self._do_in_lab(name, *args)
         elif group not in self.handlers.usual:
-            self.dialogs.warn("A recording cannot be changed. This needs a running cluster.")
+            self.dialogs.refuse("A recording cannot be changed. This needs a running cluster.")
         elif group in CHANGING_GROUPS and not self.viewer.is_home:
-            self.dialogs.warn("This is a scenario. Press escape to return to the cluster.")
+            self.dialogs.refuse("This is a scenario. Press escape to return to the cluster.")
         elif reason := refusal(self.timeline, name, args):
-            self.dialogs.warn(f"{reason}.")
+            self.dialogs.refuse(f"{reason}.")
         elif works_in_preview(name) or self.time.await_past(partial(self.action_do, name, *args)):
             self._do_as_usual(name, *args)
 
@@ -424,7 +424,7 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
         if self.handlers.course.refuses(name):
             return
         if reason := view_spec(self.timeline).refused_moves.get(name):
-            self.dialogs.warn(reason)
+            self.dialogs.refuse(reason)
         elif name == "lab.line" or self.time.await_seek(partial(self.action_do, name, *args)):
             getattr(self.handlers.in_lab[group](), method)(*args)
 
@@ -459,7 +459,7 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
 
     def _leave_unless_alt(self, leave: Callable[[], None]) -> None:
         if ignored := self._alt_keys.refusal("look.quit"):
-            self.dialogs.warn(ignored)
+            self.dialogs.refuse(ignored)
         else:
             leave()
 

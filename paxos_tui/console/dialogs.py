@@ -90,6 +90,14 @@ class Dialogs:
         """Report in the status line that an action failed; see `show_status`."""
         self.show_status(text, warning=True, until=until)
 
+    def remark(self, text: str, *, seconds: float = MESSAGE_SECONDS) -> None:
+        """Show a message that stays true whatever the cluster does."""
+        self.show_status(text, seconds=seconds, until=never)
+
+    def refuse(self, text: str) -> None:
+        """Warn of a failure whose reason stays true whatever the cluster does."""
+        self.warn(text, until=never)
+
     def leave_moment(self) -> None:
         """End a key's message, because the user moves the cursor away from its moment."""
         if self._message.paint != "result":

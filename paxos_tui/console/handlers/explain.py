@@ -29,6 +29,7 @@ from paxos_engine.why.event import (
 )
 from paxos_engine.why.followed_wait import follow_wait
 from paxos_engine.why.opening.gaps import open_with_gap
+from paxos_engine.why.outdated import WAITING
 from paxos_engine.why.stretch import explain_stretch
 from paxos_tui.console.actions import ACTIONS, ON_SELECTED_NODE
 from paxos_tui.console.handlers.base import Handler, Ui
@@ -112,7 +113,7 @@ class ExplainHandler(Handler):
         elif main.active in HEADINGS:
             main.explain(None, headings=main.active)
         else:
-            self.dialogs.warn("There is nothing to explain here.")
+            self.dialogs.refuse("There is nothing to explain here.")
 
     def node(self) -> None:
         """Explain the selected node's status and its column header."""
@@ -147,9 +148,9 @@ class ExplainHandler(Handler):
         elif isinstance(row, IncidentFold) and row.incidents:  # one that a filter has found
             self._seek.read(self._event(row.seq))
         elif not isinstance(row, Row):
-            self.dialogs.warn("There is no row to explain.")
+            self.dialogs.refuse("There is no row to explain.")
         elif row.kind == NOTICE:
-            self.dialogs.show_status("No event says why. The trace only shows that nothing came.")
+            self.dialogs.remark("No event says why. The trace only shows that nothing came.")
         elif row.violation is not None:
             self._seek.read(
                 self._violation(
@@ -196,7 +197,7 @@ class ExplainHandler(Handler):
     def _log_row(self, row: Row) -> Steps[None]:
         explanation = yield from explain_row(self.timeline, row)
         if explanation is None:
-            self.dialogs.warn(TOO_OLD)
+            self.dialogs.refuse(TOO_OLD)
         else:
             self._show(explanation)
 
@@ -222,7 +223,7 @@ class ExplainHandler(Handler):
         evidence, entries = yield from self.timeline.evidence(messages=messages)
         entry = next((entry for entry in entries if entry.seq == seq), None)
         if entry is None:
-            self.dialogs.warn(TOO_OLD)
+            self.dialogs.refuse(TOO_OLD)
         else:
             self._show(explain_event(evidence, entry))
 
@@ -262,6 +263,8 @@ class ExplainHandler(Handler):
             keys = self._advice((wait.explanation if wait else explanation).remedy)
             if wait and not wait.is_over and self.timeline.is_stopped and self.timeline.follows:
                 return f"{keys} The cluster is stopped: space lets it go on.".lstrip()
+            if explanation.title.kind in WAITING and self.timeline.takes_moves:
+                return f"{keys} Here nothing happens until you make a move.".lstrip()
             return keys
 
         pane = headings or self.main.active

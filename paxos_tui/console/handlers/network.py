@@ -21,7 +21,7 @@ from paxos_engine.runtime.gap_maker import (
 )
 from paxos_engine.trace.view.reachability import newest_primary
 from paxos_engine.trace.wording import listed
-from paxos_tui.console.dialogs import changes, never
+from paxos_tui.console.dialogs import changes
 from paxos_tui.console.handlers.cluster import ClusterHandler
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.text import counted, sentence, visible
@@ -75,7 +75,7 @@ class NetworkHandler(ClusterHandler):
         try:
             self.cluster.faults.partition(groups)
         except ValueError as error:
-            self.dialogs.warn(str(error))
+            self.dialogs.refuse(str(error))
             return
         sides = " | ".join(",".join(sorted(group)) for group in groups)
         self.show_change(f"Partition: {sides}. Press h to heal it.")
@@ -91,9 +91,11 @@ class NetworkHandler(ClusterHandler):
     def lose_flights(self) -> None:
         """Lose the messages that are in flight in a slowed present."""
         if not self.timeline.follows:
-            self.dialogs.warn("The past cannot be changed. End returns, and O opens the lab here.")
+            self.dialogs.refuse(
+                "The past cannot be changed. End returns, and O opens the lab here."
+            )
         elif not self.timeline.is_slow:
-            self.dialogs.warn("At full speed no message is in flight for long. Press - first.")
+            self.dialogs.refuse("At full speed no message is in flight for long. Press - first.")
         elif ConsoleControls(self.local_cluster).lose_flights():
             self.show_change("The messages in flight were lost.")
         else:
@@ -125,7 +127,8 @@ class NetworkHandler(ClusterHandler):
     def make_gap(self, outcome: str) -> None:
         """Make a real gap that ends with `outcome`, "no-op" or "found", and go to it."""
         if self.viewer.is_making_gap:
-            self.dialogs.warn("A gap is being made already.")
+            text = "A gap is being made already."
+            self.dialogs.warn(text, until=lambda: not self.viewer.is_making_gap)
             return
         self.viewer.is_making_gap = True
         self.main.run_worker(self._make_gap(found=outcome == "found"))
@@ -149,7 +152,7 @@ class NetworkHandler(ClusterHandler):
             self.dialogs.show_guide(describe)
             if self.seek.slow_motion.end():
                 text = "The cluster is back at full speed, to make a gap."
-                self.dialogs.show_status(text, until=never)
+                self.dialogs.remark(text)
             gap = await make_gap(self.local_cluster, found=found)
         except GapError as error:
             self.dialogs.warn(sentence(error), until=changes(self.faults))

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Entry
 from paxos_engine.trace.value_text import with_typed_commands
-from paxos_tui.console.dialogs import changes, never
+from paxos_tui.console.dialogs import changes
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.reading import Reading
 from paxos_tui.console.handlers.slow_motion import SlowMotion
@@ -204,7 +204,7 @@ class SeekHandler(Handler):
     def violation(self) -> None:
         """Go to the first violation and show its explanation."""
         if self.timeline.violation is None and self.timeline.is_indexed:
-            self.dialogs.warn("No invariant is violated here.")
+            self.dialogs.refuse("No invariant is violated here.")
             return
         with self._moving_cursor():
             self._violation_pending = True
@@ -240,10 +240,10 @@ class SeekHandler(Handler):
         """Play the scenario under its wrong rule, or under the right ones again."""
         narrated = self.timeline.narrated
         if narrated is None:
-            self.dialogs.warn("Only scenarios have a wrong rule. Press o to list them.")
+            self.dialogs.refuse("Only scenarios have a wrong rule. Press o to list them.")
             return
         if not narrated.scenario.wrong_rule:
-            self.dialogs.warn("This scenario has no wrong rule.")
+            self.dialogs.refuse("This scenario has no wrong rule.")
             return
         from paxos_tui.console.handlers.lab.base import JobHandler  # noqa: PLC0415 - slow to import
         from paxos_tui.console.screens.work import Job  # noqa: PLC0415
@@ -256,7 +256,7 @@ class SeekHandler(Handler):
     def _show_scenario(self, other: NarratedScenario) -> None:
         self.viewer.switch(ScenarioTimeline(other))
         text = f"Now playing under the {other.performance.rules.label}."
-        self.dialogs.show_status(text, until=never)
+        self.dialogs.remark(text)
 
     # --- work ----------------------------------------------------------------------------
 
@@ -336,7 +336,7 @@ class SeekHandler(Handler):
         with self._moving_cursor():
             self.timeline.cancel_seek()
             self.timeline.log.restore_place()
-            self.dialogs.show_status("Cancelled.")
+            self.dialogs.remark("Cancelled.")
         return True
 
     def read(self, steps: Iterator[float]) -> None:
@@ -471,7 +471,7 @@ class SeekHandler(Handler):
             self._violation_pending = self.timeline.violation is not None
         if not self.timeline.is_seeking:
             if was_seeking and (missing := self.timeline.describe_missing()):
-                self.dialogs.warn(visible(missing, full=True))
+                self.dialogs.refuse(visible(missing, full=True))
             self._finish_seek()
         return has_more
 
@@ -496,9 +496,7 @@ class SeekHandler(Handler):
             self.timeline.log.remember_place()
             self.timeline.go_to_instance(instance)
             self._seeking = instance
-            self.dialogs.show_status(
-                f"Instance {instance:,} began before the preview.", until=never
-            )
+            self.dialogs.remark(f"Instance {instance:,} began before the preview.")
 
     def _finish_seek(self) -> None:
         instance = self._seeking
@@ -507,7 +505,7 @@ class SeekHandler(Handler):
         self._event_row_pending = False
         if missed := self.timeline.pop_missed_target():
             self.timeline.log.restore_place()
-            self.dialogs.warn(f"There is no {missed} here.")
+            self.dialogs.refuse(f"There is no {missed} here.")
             self._violation_pending = False
         elif instance is not None:
             self._find_row(instance)

@@ -2,7 +2,6 @@
 
 from typing import Final
 
-from paxos_tui.console.dialogs import never
 from paxos_tui.console.handlers.base import Handler
 from paxos_tui.timeline.player import next_flight_seconds
 
@@ -19,17 +18,18 @@ class SlowMotion(Handler):
         """Go to the next higher speed, or the next lower one if `steps` is negative."""
         pace = self.timeline.pace
         if pace is None:
-            self.dialogs.warn(
+            self.dialogs.refuse(
                 "An attached cluster runs in real time, and cannot be slowed. Its past can."
             )
         elif self.viewer.is_making_gap:
-            self.dialogs.warn("A gap is being made, which needs full speed.")
+            text = "A gap is being made, which needs full speed."
+            self.dialogs.warn(text, until=lambda: not self.viewer.is_making_gap)
         else:
             seconds = next_flight_seconds(pace.flight_seconds, steps)
             if seconds != pace.flight_seconds:
                 self.timeline.player.follow(pace)
                 pace.change(seconds, is_stopped=pace.is_stopped)
-            self.dialogs.show_status(_describe_speed(seconds), seconds=MESSAGE_SECONDS, until=never)
+            self.dialogs.remark(_describe_speed(seconds), seconds=MESSAGE_SECONDS)
             self.viewer.repaint()
 
     def toggle_stop(self) -> None:

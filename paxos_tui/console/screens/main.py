@@ -216,8 +216,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
             return
         if wait and timeline.follows and wait.update(timeline.latest):
             self.why.replace_reasons(wait.explanation.lines, keeps_place=not wait.was_blocked)
-        if timeline.reaches_no_quorum or timeline.is_stopped:  # the trace shows neither
-            self.why.drop_reassurances()
+        if timeline.reaches_no_quorum or timeline.is_stopped or timeline.takes_moves:
+            self.why.drop_reassurances()  # the trace shows none of these
         advice = self._advice()
         is_applied = bool(self.why.advice) and not advice
         self.why.replace_advice(advice)

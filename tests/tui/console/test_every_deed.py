@@ -260,6 +260,13 @@ async def test_the_lab_of_a_live_cluster_names_the_messages_that_it_holds():
         assert "only have to wait" not in text
 
 
+async def test_the_lab_does_not_advise_waiting_before_any_time_has_passed():
+    async with open_lab() as console:
+        text = await console.why("E")
+        assert "only have to wait" not in text
+        assert "nothing happens until you make a move" in text
+
+
 @pytest.mark.parametrize(("play", "name"), PLAYS)
 async def test_what_follows_is_put_down_to_what_was_done(play, name):
     entries, case = await play(name)

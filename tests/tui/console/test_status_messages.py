@@ -79,6 +79,33 @@ async def test_the_message_of_a_fault_outlasts_its_takeover_but_not_the_next_fau
         assert not message(console)
 
 
+@pytest.mark.parametrize(
+    ("key", "text"),
+    [("9", "There is no A9"), ("L", "Press - first"), ("t", "Theme")],
+)
+async def test_what_says_nothing_of_the_clusters_state_outlasts_a_takeover(key, text):
+    async with quick_takeovers() as console:
+        await console.press("p", key)
+        await console.until(lambda: console.view.primaries == ["L1"])
+        assert text in message(console)
+
+
+async def test_a_refusal_stays_while_the_recording_plays_on():
+    async with open_run(recorded_round()) as console:
+        await console.press("home", "space", "p")
+        await console.until(lambda: console.app.timeline.is_at_end)
+        assert "A recording cannot be changed" in message(console)
+
+
+async def test_a_gap_is_being_made_until_it_is_there():
+    async with quick_takeovers() as console:
+        await console.press("G", "G")
+        while console.app.viewer.is_making_gap:
+            assert message(console) == "A gap is being made already."
+            await asyncio.sleep(0.05)
+        assert "being made" not in message(console)
+
+
 async def test_what_r_says_outlasts_its_own_recoveries():
     async with quick_takeovers() as console:
         console.cluster.wipe("A2")

@@ -28,7 +28,7 @@ class JobHandler(Handler):
                     raise
                 self.refuse(f"A file is out of reach: {FOLDER_DELETED}.")
             except CancelledError:
-                self.dialogs.show_status("Cancelled.")
+                self.dialogs.remark("Cancelled.")
             else:
                 then(result)
 
@@ -39,7 +39,7 @@ class JobHandler(Handler):
 
     def refuse(self, reason: str) -> None:
         """Show why an action did nothing."""
-        self.dialogs.warn(visible(reason, full=True))
+        self.dialogs.refuse(visible(reason, full=True))
 
 
 class LabHandler(JobHandler):
