@@ -65,7 +65,7 @@ STEPS: Final = (
         seconds=3.25,
     ),
     Step("recovered", ("r",), ("accept again #4", "reply #4 '3'"), seconds=1.0),
-    Step("timers", ("-",), ("timers", "◀─●", "pre-vote in"), seconds=1.0),
+    Step("timers", ("-",), ("timers", "◀─●", "pre-vote"), seconds=1.0),
     Step("takeover", ("p", "+"), ("tries to lead", "prepare", "promise", "leads"), seconds=3.0),
     Step("gap", ("r", "G"), ("Gap #5 is open", "◇", "accept #5 X", "reports #6 Y"), seconds=2.0),
     Step("back", (Answer("#", "5"),), ("accept #5 X", "✗")),

@@ -6,6 +6,7 @@ from typing import Final
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.events import TimerSet
 from paxos_engine.trace.view.resync import UNSEEN
+from paxos_engine.trace.wording import listed
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.nodes.line import first_fitting, leader_paint
 from paxos_tui.picture.parts import Canvas, Glyphs, Part
@@ -118,8 +119,12 @@ def _next_actions(followers: list[NodeView], now: float) -> list[str]:
 
 def _without_followers(view: ClusterView) -> list[str]:
     """Return the ways to say that no timer runs, longest first."""
-    claiming = (node for node in view.leaders if node.phase == "preparing" and node.takes_part)
-    return [*(f"no follower: {node.name} claims" for node in claiming), "no follower is up"]
+    claiming = [node for node in view.leaders if node.phase == "preparing" and node.takes_part]
+    if claiming:
+        return [f"no follower: {claiming[0].name} claims", "no follower"]
+    if len(view.primaries) > 1:
+        return [f"no follower: {listed(view.primaries)} lead", "no follower"]
+    return ["no follower is up"]
 
 
 def _draw_heartbeats(
@@ -148,6 +153,8 @@ def _draw_heartbeats(
         else:
             line.put(taken.stop if taken else x, glyphs.left, paints[sender])
         if len(senders) > 1 and not taken:
-            line.write(x + 1, "".join(str(ranks[it]) for it in heard[name]), "strong")
+            whose = "+".join(str(ranks[it]) for it in heard[name])
+            room = min(columns.step, columns.label_x - x) - 1
+            line.write(x + 1, whose if len(whose) <= room else "+", "strong")
     for sender in positions.keys() & senders:
         line.put(positions[sender], glyphs.sender, paints[sender])

@@ -107,6 +107,9 @@ async def test_the_heartbeats_of_two_primaries_say_whose_they_are(monkeypatch):
         await console.press("percent_sign")  # now, so that both beat at about the same time
         await console.wait_for_text("L1 leads")
         await console.until(lambda: re.search("●─+●(─+▶2){2}(─+▶1){3}", timer_line(console)))
+        assert "no follower: L1 and L2 lead" in timer_line(console)
+        await console.press("h")
+        await console.until(lambda: "▶1+2" in timer_line(console))
         await timers.verify()
 
 
