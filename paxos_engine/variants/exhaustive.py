@@ -1,21 +1,21 @@
 """Chooses the exhaustive searches for a variant, and tells how much of it they have exercised."""
 
 from collections.abc import Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import replace
 from pathlib import PurePath
 from types import CodeType, FunctionType
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.assembly.config import RIGHT, Rules
-from paxos_engine.roles.assembly.variant import Variant
+from paxos_engine.roles.assembly.variant import Variant, has_own_leaders
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.learner import Learner
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.scenarios.variant_file import overridden, own_classes
 from paxos_engine.simulation.exhaustive.moves import Bounds, Moves
-from paxos_engine.simulation.exhaustive.search import MAX_ACCEPTORS
+from paxos_engine.simulation.exhaustive.search import MAX_ACCEPTORS, ProgressCallback, Search
 from paxos_engine.simulation.exhaustive.steps import RoleSteps
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.wording import counted, listed
@@ -27,6 +27,9 @@ _ONE_INSTANCE_CLASSES: Final = (RIGHT.acceptor_protocol, RIGHT.leader_protocol)
 
 _VOTE_HANDLERS: Final = ("receive", "_dispatch")
 """The methods of a leader that the search calls with every message but the votes."""
+
+MAX_SMALL_STATES: Final = 10_000
+"""For one round with 3 acceptors. Two rounds or 5 acceptors would then have millions."""
 
 
 def default_searches(variant: Rules, quorums: Quorums | None) -> list[Bounds]:
@@ -41,6 +44,21 @@ def default_searches(variant: Rules, quorums: Quorums | None) -> list[Bounds]:
     if small.acceptors <= Bounds().acceptors:
         searches.append(replace(small, rounds=2))
     return searches if small.acceptors <= MAX_ACCEPTORS else []
+
+
+def has_too_many_states(first: Bounds, told: ProgressCallback) -> bool:
+    """Return whether a variant's leaders keep so much that the usual searches would take hours."""
+    if not has_own_leaders(first.rules):
+        return False
+    small = replace(first, crashes=False)
+    if small.acceptors > Bounds().acceptors:
+        small = Bounds(rounds=1, rules=small.rules)
+    with suppress(Exception):  # the usual searches report that
+        result = Search(small, max_states=MAX_SMALL_STATES).run(told)
+        if result.is_interrupted:
+            raise KeyboardInterrupt
+        return bool(result.unfinished)
+    return False
 
 
 def chosen_search(
