@@ -98,7 +98,7 @@ class VisitorApp(PaxosApp):
             # Textual ignores a size that is taken back at once, but the page has lost its lines.
             self.screen.refresh()
         if isinstance(event, events.Key) and event.key == "ctrl+c":
-            self.dialogs.show_status("Drag over text to copy it with Ctrl-C. Press q to quit.")
+            self.dialogs.remark("Drag over text to copy it with Ctrl-C. Press q to quit.")
         elif not isinstance(event, events.AppBlur):
             await super().on_event(event)
 
@@ -108,7 +108,7 @@ class VisitorApp(PaxosApp):
         if name in ALLOWED_ACTIONS:
             super().action_do(name, *args)
         else:
-            self.dialogs.warn(NOT_ALLOWED)
+            self.dialogs.refuse(NOT_ALLOWED)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Disable the application's actions that are not allowed."""

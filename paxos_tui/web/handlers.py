@@ -7,6 +7,7 @@ from typing import Final
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
+from paxos_tui.console.dialogs import never
 from paxos_tui.console.handlers.course import CourseHandler
 from paxos_tui.console.handlers.display import DisplayHandler
 from paxos_tui.console.handlers.lab.branch import BranchHandler
@@ -92,13 +93,13 @@ class VisitorDisplay(DisplayHandler):
         self.send(Download(f"{name}.mmd", drawn))
         warning = "Too long for Mermaid: Y saves a range. " if length_warning(drawn) else ""
         status = f"{warning}Downloading {name}.txt and .mmd."
-        self.dialogs.show_status(status, warning=bool(warning))
+        self.dialogs.show_status(status, warning=bool(warning), until=never)
 
     def screenshot(self) -> None:
         """Download the screen as an SVG file."""
         name = download_name("paxos-tui") + ".svg"
         self.send(Download(name, screenshot(self.main.app)))
-        self.dialogs.show_status(f"Downloading {name}.")
+        self.dialogs.remark(f"Downloading {name}.")
 
 
 class VisitorBranches(BranchHandler):
