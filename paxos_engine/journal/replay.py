@@ -143,7 +143,7 @@ class JournalReplay:
                     if replayed is None:
                         return  # the journal ends in the middle of this node's turn
                     node = self.nodes[index].role.name
-                    event = replayed
+                    event = stamps.as_published(seq, replayed)
                     if hashes and not is_as_recorded(event, hashes[seq - stamps.first]):
                         raise version_error(f"{node} does something else at event {seq:,}")
                 if seq >= first:
