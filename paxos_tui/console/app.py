@@ -142,11 +142,7 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
         self.theme_names = self._register_themes((*load_shipped(), *extra_themes))
         self.theme = theme
         self.cluster = cluster
-        found = timeline
-        if cluster is not None and (timeline is None or not timeline.is_live):
-            found = LiveTimeline(cluster)
-        if found is None:
-            raise ValueError("a console needs a cluster or a timeline")
+        found = _home_timeline(cluster, timeline)
         self.viewer = Viewer(found, self.frame, self._on_switch, runner)
         self._added_keys = settings.keymap if settings else Keymap()
         self.main = MainScreen(
@@ -609,3 +605,12 @@ class PaxosApp(PaintingApp, CursorPlacingApp, CrashReportingApp, LateTimersApp):
             self._violation_shown = True
             self.viewer.home.stop_following()
             self.time.violation()
+
+
+def _home_timeline(cluster: LiveCluster | None, timeline: Timeline | None) -> Timeline:
+    """Return the timeline that a console begins with: that of its cluster, if it has one."""
+    if cluster is not None and (timeline is None or not timeline.is_live):
+        return LiveTimeline(cluster)
+    if timeline is None:
+        raise ValueError("a console needs a cluster or a timeline")
+    return timeline
