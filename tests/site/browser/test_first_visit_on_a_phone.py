@@ -4,6 +4,7 @@ import pytest
 
 from benchmarks.browser.site import KEEP_TERMINAL
 from tests.site.browser.pages import IN_BROWSER, click_singly, opened, resize, see_hint, visit
+from tests.web.drawing import NO_WEBGL
 from tests.web.phone import on_phone
 
 pytestmark = IN_BROWSER
@@ -31,15 +32,19 @@ async def test_the_guide_tells_of_a_partition_and_then_fails_the_leader_it_names
 
 
 async def test_the_log_keeps_the_words_of_lost_votes_with_two_digits(site, tmp_path):
-    async with on_phone(tmp_path, f"{site}#live") as phone:
+    async with on_phone(tmp_path, f"{site}#live", NO_WEBGL) as phone:  # it has the fewest columns
         await phone.resize(375, 667)
         await phone.see(r"reply #1\d")
-        await phone.see(r"accepted #1\d .?CHOSEN")
-        for _ in range(3):
-            await phone.tap_key("-")
+        await phone.tap_key("-")
+        await phone.see(r"SLOW MOTION[^]*accepted #1\d .?CHOSEN")
+        for key in ("w", "-", "-", "s"):
+            await phone.tap_key(key)
+        await phone.type("x")
+        await phone.tap_key("enter")
         instance = (await phone.see(r"◁.*accepted (#\d\d)"))[1]
         for key in ("space", "L", "p", "space", "+", "+"):
             await phone.tap_key(key)
+        await phone.see(f"✗.*accepted {instance} .?CHOSEN")
         await phone.see(f"reports {instance}")
 
 
