@@ -5,6 +5,7 @@ import json
 import pytest
 
 from paxos_engine.scenarios.variant_file import load_variant
+from paxos_engine.simulation.exhaustive.moves import Bounds
 from paxos_engine.simulation.exhaustive.search import Search
 from paxos_engine.variants.exhaustive import default_searches, has_too_many_states
 from tests.tui.command import call
@@ -45,6 +46,32 @@ def test_the_default_search_of_a_leader_that_remembers_names_ends(options, tmp_p
 @pytest.mark.slow
 def test_a_leader_that_remembers_nothing_is_searched():
     assert not is_left_out(EXAMPLES / "free_choice.py")
+
+
+KEEPS_THE_TIME = """
+    def value_to_propose(self, own):
+        import time
+        self.proposed_at = time.monotonic()
+        return super().value_to_propose(own)
+"""
+
+HAS_A_LABEL = """
+    def __init__(self, *arguments, **options):
+        import uuid
+        super().__init__(*arguments, **options)
+        self.label = str(uuid.uuid4())
+"""
+
+
+@pytest.mark.parametrize("body", [KEEPS_THE_TIME, HAS_A_LABEL], ids=["a time", "a label"])
+def test_a_stamp_on_a_proposal_adds_no_states(body, tmp_path):
+    def states_of(file):
+        result = Search(Bounds(2, rounds=1, rules=load_variant(str(file)).classes)).run()
+        assert result.verdict == "safe"
+        return result.states
+
+    stamped = states_of(write_variant(tmp_path, "leader_protocol", body))
+    assert stamped == states_of(EXAMPLES / "free_choice.py")
 
 
 @pytest.mark.parametrize("body", [OWN_VALUE, "def value_to_propose(self, own): return 1 / 0"])
