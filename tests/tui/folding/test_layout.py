@@ -120,7 +120,8 @@ def test_stepping_and_the_filter_reach_every_fault(step):
     reached = set()
     while log.go_to_notable(step):
         reached.add(log.selected_line().seq)
-    assert faults <= reached
+    *_, first_of_two, _second = [it.seq for it in six_faults() if it.event.name == "recovered"]
+    assert faults - reached == {first_of_two}  # recoveries of one moment are one stop
     log.filter_text = "fails"
     assert len(log.shown_lines()) == 5
 
