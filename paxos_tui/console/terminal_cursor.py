@@ -6,6 +6,7 @@ from textual.app import App
 from textual.geometry import Offset
 from textual.widgets import Input
 
+from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.widgets.drawn import Drawn
 from paxos_tui.console.widgets.options import FilterableOptionList
 
@@ -37,6 +38,8 @@ class CursorPlacingApp(App[None]):
             yield self.focused
         elif self.focused is not None:
             return
-        for widget in self.screen.walk_children():
-            if isinstance(widget, _List) and not widget.can_focus:
-                yield widget
+        screen = self.screen
+        if isinstance(screen, MainScreen):  # too large to search at each paint
+            yield from (screen.lab.choices, screen.lesson.text)
+        else:
+            yield from (it for it in screen.query(FilterableOptionList) if not it.can_focus)
