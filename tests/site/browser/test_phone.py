@@ -67,6 +67,7 @@ async def says(phone, key, label):
 async def test_the_guide_follows_a_takeover_in_slow_motion_and_a_look_back(phone):
     await open_cluster(phone)
     await phone.tap_key("-")
+    await phone.see(r"timers .*[◀▶].*L\d:? pre-vote")
     await phone.see(r"▷.*accept #")
     await phone.tap_key("space")
     screen = (await phone.see("STOPPED[^]*"))[0]
