@@ -40,7 +40,9 @@ def default_searches(variant: Rules, quorums: Quorums | None) -> list[Bounds]:
         small = replace(small, acceptors=count, phase1=quorums.phase1, phase2=quorums.phase2)
     searches = [replace(small, crashes=True), replace(small, mode="classic")]
     if quorums is None:
-        searches += [replace(small, acceptors=4), replace(small, acceptors=5)]
+        searches.append(replace(small, acceptors=4))
+        if not has_own_leaders(variant):  # under every naming, it takes as long as all the others
+            searches.append(replace(small, acceptors=5))
     if small.acceptors <= Bounds().acceptors:
         searches.append(replace(small, rounds=2))
     return searches if small.acceptors <= MAX_ACCEPTORS else []

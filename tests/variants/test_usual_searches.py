@@ -85,3 +85,12 @@ def test_an_interrupt_is_not_taken_for_too_many_states():
 
     with pytest.raises(KeyboardInterrupt):
         is_left_out(EXAMPLES / "free_choice.py", interrupt)
+
+
+@pytest.mark.parametrize(
+    ("role", "max_acceptors"), [("leader_protocol", 4), ("acceptor_protocol", 5)]
+)
+def test_five_acceptors_are_searched_only_with_the_built_in_leaders(role, max_acceptors, tmp_path):
+    body = "def __init__(self, *arguments): super().__init__(*arguments)"
+    variant = load_variant(str(write_variant(tmp_path, role, body))).classes
+    assert max(bounds.acceptors for bounds in default_searches(variant, None)) == max_acceptors
