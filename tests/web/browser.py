@@ -47,7 +47,8 @@ class Tab(Page):
         try:
             return await until(lambda: next((text for text in texts if text in self.output), ""))
         except TimeoutError:
-            raise AssertionError((texts, self.output, self.errors)) from None
+            page = await self.poll("[location.href, document.body.innerText]")
+            raise AssertionError((texts, self.output, self.errors, page)) from None
 
     async def give_name(self, name):
         await self.expect_page("What is recorded")

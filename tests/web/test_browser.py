@@ -91,6 +91,7 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
             await namesake.screenshot(tmp_path / "first-small.png")
             await namesake.give_name(NAME)
             await namesake.expect_page("already taken")
+            await namesake.expect_page("Start", "#name ~ button")  # the form is parsed later
             await namesake.evaluate("document.querySelector('#name').form.submit()")
             await namesake.expect("lesson 1 ")
             await read_the_introduction(namesake)
@@ -195,14 +196,14 @@ async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private)
 
             before_zoom = len(sizes_sent(tab))
             await tab.resize(1366, 650, zoom=1.5)
-            zoomed = await until(
-                lambda: [size for size in sizes_sent(tab)[before_zoom:] if size["width"] < 100]
-            )
+            await until(lambda: any(it["width"] < 100 for it in sizes_sent(tab)[before_zoom:]))
+            # The zoom is an emulated ratio, so the renderer changes, and with it the size.
+            await tab.expect_page("move 1", ".xterm-rows")
+            zoomed = sizes_sent(tab)[-1]
             await tab.reload()
-            await tab.expect("move 1")
+            await tab.expect_page("move 1", ".xterm-rows")
             await tab.screenshot(tmp_path / "zoomed.png")
-            assert sizes_sent(tab)[-1] == zoomed[-1]
-            await tab.expect_page("move 1", ".xterm-rows")  # the zoom is an emulated ratio
+            assert sizes_sent(tab)[-1] == zoomed
             await tab.resize(1366, 650)
             await tab.reload()
             await tab.expect("move 1")
