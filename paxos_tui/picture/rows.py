@@ -317,8 +317,11 @@ def draw_time(canvas: Canvas, t: float, columns: Columns) -> None:
     if not columns.has_times:
         return
     width = columns.ends[0] - 3
-    digits = max(0, min(3, width - len(f"{t:.0f}.")))
-    canvas.write(1, f"{t:>{width}.{digits}f}", "dim")
+    for decimals in (3, 2, 1, 0):
+        text = f"{t:>{width}.{decimals}f}"
+        if len(text) <= width:
+            break
+    canvas.write(1, text, "dim")
 
 
 def draw_lifelines(canvas: Canvas, setting: FaultState, columns: Columns, glyphs: Glyphs) -> None:

@@ -15,9 +15,9 @@ from paxos_tui.console.widgets.instances import Instances, NodeTable
 from paxos_tui.picture.columns import lay_out, ordered
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.instances import instance_row
-from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, text_of
+from paxos_tui.picture.parts import ASCII, GLYPHS, Canvas, Glyphs, text_of
 from paxos_tui.picture.plain import lines, rows_of
-from paxos_tui.picture.rows import fit_label
+from paxos_tui.picture.rows import draw_time, fit_label
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.command import call
@@ -229,3 +229,14 @@ def test_a_command_that_is_chosen_twice_keeps_its_remark_at_every_width(width: i
 )
 def test_two_numbers_never_stand_side_by_side(parts: list[tuple[str, str]], text: str) -> None:
     assert text_of(fit_label([LabelPart(*part) for part in parts], 80, "plain")) == text
+
+
+@pytest.mark.parametrize(
+    ("t", "text"),
+    [(9.407, "9.407"), (9.807, "9.807"), (9.9996, "10.00"), (99.81, "99.81"), (99.996, "100.0")],
+)
+def test_a_time_has_as_many_decimals_as_fit(t: float, text: str) -> None:
+    columns = lay_out(["L1", "A1"], 80)
+    canvas = Canvas(columns.label_x)
+    draw_time(canvas, t, columns)
+    assert text_of(canvas.parts()).strip() == text
