@@ -169,12 +169,13 @@ class Arrows:
         if playback is None:
             return []
         played = [it for it in self._sent.values() if self._played_from < it.seq <= timeline.seq]
-        for sent in played:
-            is_new = sent.seq > self._painted_seq
-            assert not (is_new and self._is_delivered(sent, timeline.seq)), f"{sent} never flew"
+        new = [it for it in played if it.seq > self._painted_seq]
         self._painted_seq = timeline.seq
+        for sent in new:
+            assert not self._is_delivered(sent, timeline.seq), f"{sent} never flew"
         young = [it for it in played if timeline.view.now < it.t + FLIGHT]
-        return [it for it in young if not self._has_met_fate(it, timeline.seq)]
+        # A message that is lost or delayed at once is still seen to leave.
+        return new + [it for it in young if not self._has_met_fate(it, timeline.seq)]
 
     def _is_delivered(self, sent, seq):
         end = self._ends.get(sent.event.message)

@@ -466,7 +466,7 @@ async def test_a_walk_among_the_fault_keys_is_safe_and_truly_drawn(seed, tmp_pat
             await console.type(f"event {seq - 1}")
             await console.press("space")
             await asyncio.sleep(20)
-            if arrows.checked["playback"]:  # not if all go to a failed node, or too many to fit
+            if arrows.checked["playback"]:  # not if more travel than fit
                 break
         arrows.verify()
         assert arrows.checked.keys() == {"present", "playback"}
