@@ -30,7 +30,7 @@ NPM: Final = {
 }
 
 WHEELS: Final = (
-    "markdown-it-py==4.4.0", "mdurl==0.1.2", "msgpack==1.2.4", "msgspec==0.23.0",
+    "markdown-it-py==4.5.0", "mdurl==0.1.2", "msgpack==1.2.4", "msgspec==0.23.0",
     "platformdirs==4.17.0", "Pygments==2.21.1", "rich==15.0.0", "textual==8.2.8",
     "typing_extensions==4.16.0",
 )  # fmt: skip
