@@ -14,6 +14,7 @@ from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import NOW
 from paxos_engine.roles import events as ev
+from paxos_engine.trace.value_text import as_typed
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.mermaid import diagram
 from paxos_tui.picture.parts import ASCII, text_of
@@ -82,7 +83,8 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
                 count = said[1] or said[2]
                 assert count in (str(len(heard)), ", ".join(sorted(heard))), text
             if row.what == "promise":
-                known = {words(it.value) for message in arrived for it in message.body.reported}
+                reported = [it.value for message in arrived for it in message.body.reported]
+                known = {words(as_typed(value, row.has_store)) for value in reported}
                 shown = [part.text for part in label if part.tone == "value"]
                 assert {*shown} <= known, text
                 assert arrived or "nothing accepted" not in text
