@@ -45,7 +45,7 @@ SMALL_LIMITS = {
 
 
 def in_blocks(name):
-    compress = compressor(Path(name))
+    compress = compressor(Path(name)).compress
     return lambda lines: b"".join(
         compress(b"".join(lines[at : at + BLOCK_LINES])) for at in range(0, len(lines), BLOCK_LINES)
     )

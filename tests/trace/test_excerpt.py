@@ -10,7 +10,7 @@ import pytest
 
 from paxos_engine import Entry, Header, TraceFile
 from paxos_engine.roles.events import FaultsChanged, Skipped, Synced
-from paxos_engine.trace.recording import chunks, excerpt, files, recorder
+from paxos_engine.trace.recording import chunks, excerpt, files
 from paxos_engine.trace.recording.excerpt import Entrance, Excerpt, by_seq, by_time
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.recorder import TraceWriter, write_trace
@@ -64,7 +64,8 @@ def test_an_excerpt_has_the_fault_plan_and_all_later_entries(suffix, tmp_path) -
 
 @pytest.mark.parametrize("suffix", [".gz", ".zst"])
 def test_a_backlog_is_written_as_blocks_of_limited_size(suffix, tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr(recorder, "BLOCK_BYTES", 5_000)
+    for name in ("GZIP_BLOCK_BYTES", "ZSTD_BLOCK_BYTES"):
+        monkeypatch.setattr(files, name, 5_000)
     write_trace(tmp_path / f"run{suffix}", ENTRIES)
     file = TraceFile(tmp_path / f"run{suffix}")
     assert list(files.file_lines(file.content, keeps=True)) == list(map(to_line, ENTRIES))
@@ -72,6 +73,19 @@ def test_a_backlog_is_written_as_blocks_of_limited_size(suffix, tmp_path, monkey
     assert len(full) > 10
     assert all(5_000 <= block.size < 5_200 for block in full)
     assert all(block.chunks[-1].data.endswith(b"\n") for block in (*full, last))
+
+
+def test_zstd_stores_a_large_value_about_once_in_blocks_that_are_verified(tmp_path) -> None:
+    rng = random.Random(1)
+    texts = [rng.randbytes(10_000).hex() for _ in range(30)]
+    events = [FaultsChanged({}, text) for text in texts * 20]  # as twenty messages repeat a value
+    copies = [Entry(seq, 0.0, "cluster", event) for seq, event in enumerate(events, 1)]
+    path = tmp_path / "run.zst"
+    write_trace(path, [ENTRIES[0], *copies])
+    assert path.stat().st_size < 3 * 10_000 * len(texts)
+    file = TraceFile(path).content
+    assert len(list(files.file_lines(file, keeps=True))) == 1 + len(copies)
+    assert all(block.size < files.MAX_UNVERIFIED_BYTES for block in file.kept_blocks.values())
 
 
 @pytest.mark.parametrize("max_bytes", [1_000, 20_000])

@@ -11,7 +11,7 @@ from paxos_engine.roles.history.machine import error_text
 from paxos_engine.runner import THREADS, Runner
 from paxos_engine.trace.hub import TraceReader
 from paxos_engine.trace.poller import Poller
-from paxos_engine.trace.recording.files import compressor
+from paxos_engine.trace.recording.files import Compressor, compressor
 from paxos_engine.trace.recording.instance_index import InstanceIndex
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.newfile import check_unlocked, close_file, new_file
@@ -21,9 +21,6 @@ POLL_SECONDS: Final = 0.05
 
 CHUNK: Final = 2_000
 """Maximum entries per write; small enough to keep `backlog` nearly accurate."""
-
-BLOCK_BYTES: Final = 2 << 20
-"""A block ends with the line that makes it this long, because readers enter only between blocks."""
 
 
 class RecorderError(OSError):
@@ -55,15 +52,15 @@ def refuse_other_file(path: Path) -> None:
         )
 
 
-def _blocks(lines: list[bytes]) -> Iterator[bytes]:
-    """Yield the lines, joined into blocks of about `BLOCK_BYTES`."""
+def _compressed_blocks(lines: list[bytes], compressor: Compressor) -> Iterator[bytes]:
+    """Yield the lines, joined into blocks and compressed."""
     block = bytearray()
     for line in lines:
-        if len(block) >= BLOCK_BYTES:
-            yield bytes(block)
+        if len(block) >= compressor.block_bytes:
+            yield compressor.compress(bytes(block))
             block.clear()
         block += line
-    yield bytes(block)
+    yield compressor.compress(bytes(block))
 
 
 class TraceWriter:
@@ -78,11 +75,11 @@ class TraceWriter:
     """
 
     def __init__(self, path: Path) -> None:
-        self._compress = compressor(path)
+        self._compressor = compressor(path)
         refuse_other_file(path)
         with _recorder_errors(path):
-            if self._compress:
-                self._compress(b"")  # fails if this Python has no zstd
+            if self._compressor:
+                self._compressor.compress(b"")  # fails if this Python has no zstd
             self._file = new_file(path)
 
     def write(self, entries: Iterable[Entry]) -> list[int]:
@@ -92,7 +89,7 @@ class TraceWriter:
             OSError: the write failed.
         """
         lines = [to_line(entry) for entry in entries]
-        blocks = map(self._compress, _blocks(lines)) if self._compress else lines
+        blocks = _compressed_blocks(lines, self._compressor) if self._compressor else lines
         self._file.write(b"".join(blocks))
         self._file.flush()
         return [len(line) for line in lines]
