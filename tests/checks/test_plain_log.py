@@ -166,6 +166,13 @@ def test_two_proposers_are_the_first_cause_of_two_values_under_one_ballot(lines,
     assert f"({places}). Most often, two proposers use the same ballot: give each its own" in first
 
 
+def test_a_ballot_that_is_shared_in_another_instance_is_no_cause_of_the_violation():
+    shared = accepted("a", 5, "p", instance=1) + accepted("b", 5, "q", instance=1)
+    judgement = judged_plain(accepted("ab", 1) + accepted("bc", 2, "y") + shared)
+    assert "number shared" in [violation.kind for violation in judgement.violations[1:]]
+    assert judgement.plain.possible_causes == ""
+
+
 def test_a_second_run_under_the_same_ballot_is_named_as_a_possible_cause():
     causes = judged_plain(chosen() + chosen(value="y")).plain.possible_causes
     assert "(line 3 and line 8)" in causes

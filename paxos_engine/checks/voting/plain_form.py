@@ -153,7 +153,8 @@ def _add_violations(judgement: Judgement, log: PlainLog, reading: Reading) -> No
     steps_back = () if log.format_error else reading.rules.steps_back()
     certain = [step for step in steps_back if len(log.acceptors[step.record.node]) == 1]
     contradiction = _first_self_contradiction([*certain, *reading.violations])
-    shared = next((it for it in reading.violations if it.kind == "number shared"), None)
+    in_instance = (it for it in reading.violations if it.instance == first.instance)
+    shared = next((it for it in in_instance if it.kind == "number shared"), None)
     evidence = PlainEvidence(log, [it for it in (first, contradiction, shared) if it])
     _add_possible_causes(judgement, evidence, contradiction, shared)
     judgement.violations = [evidence.violation(first)]
