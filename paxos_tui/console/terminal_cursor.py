@@ -9,8 +9,9 @@ from textual.widgets import Input
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.widgets.drawn import Drawn
 from paxos_tui.console.widgets.options import FilterableOptionList
+from paxos_tui.console.widgets.why_pane import WhyPane
 
-_List = Drawn | FilterableOptionList
+_List = Drawn | FilterableOptionList | WhyPane
 
 
 class CursorPlacingApp(App[None]):

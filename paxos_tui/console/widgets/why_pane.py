@@ -7,7 +7,7 @@ from textual import events
 from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.containers import VerticalScroll
-from textual.geometry import Region, Size
+from textual.geometry import Offset, Region, Size
 
 from paxos_engine import Explanation, Reason, words_in
 from paxos_engine.why.outdated import without_reassurances
@@ -170,6 +170,13 @@ class WhyPane(VerticalScroll, can_focus=True):
         if self.body.selected < 0:
             return 0
         return max(self.reasons[self.body.selected].events)
+
+    def selected_cell(self) -> Offset | None:
+        """Return where the selected sentence begins in the content, if that is in sight."""
+        if self.body.selected < 0 or not self.body.size:
+            return None
+        y = self.body.regions()[self.body.selected].y - self.scroll_offset.y
+        return Offset(0, y) if 0 <= y < self.size.height - self.body.dock_gutter.height else None
 
     def action_move(self, step: int) -> None:
         """Choose the next sentence that has an event, or scroll where there is none."""

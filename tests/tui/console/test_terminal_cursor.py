@@ -41,6 +41,26 @@ async def test_it_is_on_the_selected_line_of_the_panes_of_the_nodes():
         assert text_from_cursor(console).startswith(">")
 
 
+async def test_it_follows_the_selected_sentence_of_an_explanation_while_that_is_in_sight():
+    async with open_console(size=(60, 24)) as console:
+        await console.submit("set x 1")
+        await console.wait_for_answers(1)
+        await console.press("up", "enter")
+        pane = console.app.focused
+        selected = set()
+        for _ in range(6):
+            await console.press("down")
+            await console.settle()
+            sentence = pane.sentences[pane.body.selected]
+            assert text_from_cursor(console).strip().startswith(sentence[:30])
+            selected.add(sentence)
+        assert len(selected) > 2
+        assert pane.scroll_y
+        await console.press(*["up"] * 6, "pagedown")
+        assert pane.body.regions()[pane.body.selected].y < pane.scroll_y
+        assert console.app.cursor_position == pane.content_region.offset
+
+
 async def test_it_is_on_the_selected_move_of_the_lab():
     async with open_lab() as console:
         await console.press("T")
