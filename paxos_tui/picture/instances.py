@@ -162,7 +162,7 @@ def cell_glyph(
     cell = view.cell(node, instance)
     state = cell.state
     is_leader = view.nodes[node].role == "leader"
-    has_vote = state not in (CellState.PROMISED, CellState.COMPACTED)
+    has_vote = state not in (CellState.PROMISED, CellState.COMPACTED, CellState.UNSEEN)
     if not is_leader and has_vote and view.is_unsynced(node, instance):
         return glyphs.unsynced, "fault"
     if state in HOLDS and shown is not None and cell.value != shown:

@@ -96,5 +96,5 @@ class SidePanes(Stack):
         """Update the tabs, and the titles of the node pane."""
         node = view.nodes.get(selected_node)
         port = f"  port {node.port}" if node is not None and node.port else ""
-        self.node_table.set_titles(f"{selected_node}{port}", self.node_table.counters())
+        self.node_table.set_titles(f"{selected_node}{port}", self.node_table.subtitle())
         self.tabs.show(active_pane)

@@ -469,10 +469,12 @@ class NodeTable(InstanceTable):
             Part(remark, "dim"),
         ]
 
-    def counters(self) -> str:
-        """Format the node's counters, omitting heartbeats, which change constantly."""
-        if self.view is None or self.node not in self.view.nodes or self.view.is_preview:
+    def subtitle(self) -> str:
+        """Return the node's counters, without the restless heartbeats, or what a preview lacks."""
+        if self.view is None or self.node not in self.view.nodes:
             return ""
+        if self.view.is_preview:
+            return f"other rows: {NOT_READ}"
         node = self.view.nodes[self.node]
         names = {name: name for name in ("learned", "promised", "accepted")} | {"rejected": "nacks"}
         counts = node.counters

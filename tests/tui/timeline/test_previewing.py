@@ -17,11 +17,14 @@ from paxos_tui.console.garbage import GarbageCollector
 from paxos_tui.console.screens.help import ViolationScreen
 from paxos_tui.console.widgets.drawn import InPreview
 from paxos_tui.console.widgets.heads import Heads
+from paxos_tui.picture.instances import cell_glyph
+from paxos_tui.picture.parts import GLYPHS
 from paxos_tui.timeline import previewing
 from paxos_tui.timeline.previewing import PreviewingTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.runtime.driving import new_cluster
 from tests.tui.driving import FAST_FAILOVER, lines_of, open_run
+from tests.tui.picture.pane_feeder import PaneFeeder
 from tests.tui.timeline.previews import (
     eventful_run,
     lasting_run,
@@ -281,6 +284,25 @@ async def test_a_value_that_no_leader_is_seen_to_know_is_marked(monkeypatch, tmp
         assert lines_of(console.pane("instances"))[-1].endswith("no leader seen to know ?")
         console.app.timeline.release()
         await console.wait_for_text("chosen, but no leader knows")
+
+
+@pytest.mark.parametrize("is_preview", [True, False])
+def test_an_unsynced_promise_is_no_vote_in_an_instance_that_was_not_seen(is_preview) -> None:
+    feeder = PaneFeeder()
+    feeder.view.is_preview = is_preview
+    feeder.miss_events()
+    feeder.choose(5)
+    feeder.promise("A1")
+    assert cell_glyph(feeder.view, "A1", 2, GLYPHS)[0] != GLYPHS.unsynced
+    feeder.vote("A1", 6, is_synced=False)
+    assert cell_glyph(feeder.view, "A1", 6, GLYPHS)[0] == GLYPHS.unsynced
+
+
+async def test_the_list_of_a_node_says_that_it_may_lack_rows(path) -> None:
+    async with open_held(path) as console:
+        await console.press("end", "l", "n")
+        assert console.view.is_preview
+        assert console.pane("node").border_subtitle.strip() == "other rows: not read yet"
 
 
 async def test_a_pane_that_declares_nothing_is_left_out(path, monkeypatch) -> None:
