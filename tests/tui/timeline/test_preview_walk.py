@@ -142,7 +142,8 @@ def side_lists(console: ConsoleDriver, timeline: Timeline, newest: int) -> Thing
         table.invalidate()
         table.load(timeline.view)
         count = table.row_count()
-        for number in range(count if name == "state" else min(NEWEST, count)):
+        first = max(0, count - newest) if name == "node" else 0  # a preview may lack later ones
+        for number in range(first, count if name == "state" else min(first + NEWEST, count)):
             worth = table.row_in_preview(timeline.view, number)
             if timeline.view.is_preview and worth is not InPreview.RIGHT:
                 continue
@@ -236,9 +237,9 @@ async def visit_previews(path, entries, rng: random.Random, keys: str) -> list[S
             newest = timeline.view.highest_instance
             things = things_of(console, newest) if timeline.view.is_preview else {}
             assert not (things and timeline.verdict.is_good)
-            stops.append(
-                Stop(timeline.seq, newest, key, things, after if after != before else None)
-            )
+            # An exact view words its sentences anew once it has read a later violation.
+            explanation = after if things and after != before else None
+            stops.append(Stop(timeline.seq, newest, key, things, explanation))
     return stops
 
 
