@@ -470,7 +470,7 @@ class NodeTable(InstanceTable):
         ]
 
     def subtitle(self) -> str:
-        """Return the node's counters, without the restless heartbeats, or what a preview lacks."""
+        """Return the node's counters, or in a preview the warning that rows may be missing."""
         if self.view is None or self.node not in self.view.nodes:
             return ""
         if self.view.is_preview:
